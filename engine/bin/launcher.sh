@@ -31,7 +31,7 @@ find_java() {
 # The modules that the program is made of.
 rooms() {
     echo wal fsm snapshot engine/core engine/cli engine/testkit
-    [ "$module" != bench ] || echo bench
+    [ "$module" != bench ] || echo engine/kafka-streams bench
 }
 
 # Whether everything that is run is there and no source of a module is newer than its jar, whoever built it, or than the last build from here: Maven
