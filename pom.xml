@@ -34,6 +34,8 @@
     <aeron.version>1.51.0</aeron.version>
     <sbe.version>1.38.1</sbe.version>
     <chronicle-bytes.version>2026.4</chronicle-bytes.version>
+    <!-- The one that chronicle-bytes brings. -->
+    <jnr-ffi.version>2.2.18</jnr-ffi.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jmh.version>1.37</jmh.version>
     <slf4j.version>2.0.17</slf4j.version>
@@ -160,6 +162,11 @@
             <artifactId>jna-platform</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.github.jnr</groupId>
+        <artifactId>jnr-ffi</artifactId>
+        <version>${jnr-ffi.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

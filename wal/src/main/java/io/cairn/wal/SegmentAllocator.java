@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.Advice;
+import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
@@ -58,6 +59,7 @@ public final class SegmentAllocator implements Agent {
     private final Deque<Segment> pool = new ArrayDeque<>();
     private final Deque<Path> leftovers = new ArrayDeque<>();
     private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
+    private final GradualRemoval removal;
     private final boolean isTouching;
     private LogAppender appender;
     private Segment touched;
@@ -79,6 +81,7 @@ public final class SegmentAllocator implements Agent {
         this.cursors = cursors;
         storageIo = context.storageIo();
         dir = context.dir();
+        removal = new GradualRemoval(storageIo, dir);
         ready = new OneToOneConcurrentArrayQueue<>(Math.max(2, context.segmentsAhead()));
         isTouching = context.preTouchPages() > 0 && context.forceMethod() == ForceMethod.MSYNC_RANGE;
     }
@@ -109,6 +112,7 @@ public final class SegmentAllocator implements Agent {
             work += touch();
         }
         work += cursors.touchAhead();
+        work += removal.doWork(System.nanoTime());
         final boolean isNothingLeft = diskFull && ready.isEmpty() && pool.isEmpty() && retired.isEmpty();
         pinnedCycles = isNothingLeft && !waiting.isEmpty() ? pinnedCycles + 1 : 0;
         exhausted = isNothingLeft && (waiting.isEmpty() || pinnedCycles >= FULL_CYCLES);
@@ -239,7 +243,11 @@ public final class SegmentAllocator implements Agent {
 
     private void delete(final Path path) {
         try {
-            storageIo.delete(path);
+            if (context.isPreparingGently() && !closed) {
+                removal.delete(path);
+            } else {
+                storageIo.delete(path);
+            }
         } catch (final StorageException failure) {
             health.fail();
             throw new WalException(
@@ -500,6 +508,7 @@ public final class SegmentAllocator implements Agent {
             for (final Path path : leftovers) {
                 closing.step(() -> delete(path));
             }
+            removal.close();
             pool.clear();
             waiting.clear();
             leftovers.clear();
