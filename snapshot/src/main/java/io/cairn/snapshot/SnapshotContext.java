@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ public final class SnapshotContext {
     private long rateBytesPerSecond;
     private int sliceBytes = 1 << 20;
     private long forceBytes = 8L << 20;
+    private GradualRemoval removal;
     private long spaceReserveBytes = 64L << 20;
     private long trailingEntries;
     private int readThreads = 1;
@@ -322,6 +324,21 @@ public final class SnapshotContext {
      */
     public SnapshotContext forceBytes(final long value) {
         forceBytes = value;
+        return this;
+    }
+
+    GradualRemoval removal() {
+        return removal;
+    }
+
+    /**
+     * Spares a log on the same device when snapshots are removed.
+     *
+     * @param value that deletes their files, driven and closed by the owner of the store; null, the default, frees their room at once.
+     * @return this.
+     */
+    public SnapshotContext removal(final GradualRemoval value) {
+        removal = value;
         return this;
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
@@ -39,6 +40,7 @@ public final class SnapshotCopy {
     private final Path target;
     private Progress progress = (name, copiedBytes, allBytes) -> { };
     private RateLimit rate = new RateLimit(0);
+    private boolean isGentle;
     private int retain;
 
     /**
@@ -68,13 +70,15 @@ public final class SnapshotCopy {
     }
 
     /**
-     * Spares the disk and the processor for a node that runs.
+     * Spares the disk and the processor for a node that runs. With a limit, a force of the node's log waits for little: each piece is forced by
+     * itself where the target can share its device, and old copies are freed piece by piece.
      *
      * @param bytesPerSecond that are read; 0 for no limit.
      * @return this.
      */
     public SnapshotCopy rateBytesPerSecond(final long bytesPerSecond) {
         rate = new RateLimit(bytesPerSecond);
+        isGentle = bytesPerSecond > 0;
         return this;
     }
 
@@ -179,8 +183,10 @@ public final class SnapshotCopy {
             }
         }
         final SnapshotContext context = new SnapshotContext().dir(target).storageIo(io).clusterId(top.clusterId()).machineName(top.machineName())
-            .machineVersion(top.machineVersion()).retain(Math.max(2, retain)).mergeChainLength(0).forceBytes(FORCE_BYTES).sliceBytes(CHUNK_BYTES);
-        try (SnapshotStore store = new SnapshotStore(context.conclude())) {
+            .machineVersion(top.machineVersion()).retain(Math.max(2, retain)).mergeChainLength(0).sliceBytes(CHUNK_BYTES)
+            .forceBytes(isGentle && sourceIo == io ? CHUNK_BYTES : FORCE_BYTES);
+        try (GradualRemoval removal = new GradualRemoval(io, target);
+            SnapshotStore store = new SnapshotStore(context.removal(isGentle ? removal : null).conclude())) {
             store.installPace(this::pace);
             final SnapshotManifest newest = store.newest().orElse(top);
             checkHistory(newest, top);
@@ -196,6 +202,7 @@ public final class SnapshotCopy {
             while (retain > 0 && store.doWork(System.nanoTime()) > 0) {
                 checkInterrupt();
             }
+            removal.finish();
             return new Result(store.contains(top) ? top : newest, copiedBytes);
         }
     }

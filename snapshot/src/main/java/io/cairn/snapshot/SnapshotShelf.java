@@ -29,7 +29,7 @@ final class SnapshotShelf {
     private volatile String lastError;
 
     SnapshotShelf(final StorageIo io, final SnapshotContext context) {
-        directory = new SnapshotDirectory(io, context.dir());
+        directory = new SnapshotDirectory(io, context.removal() == null ? io::delete : context.removal()::delete, context.dir());
         trailingEntries = context.trailingEntries();
     }
 

@@ -413,6 +413,17 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
+     * Removes all that retention has given up, and ends a merge. For who begins the next snapshot before {@link #doWork} has had its turn.
+     */
+    public void removeExpendable() {
+        upkeep.cancelMerge();
+        boolean isMore = writer == null;
+        while (isMore) {
+            isMore = upkeep.removeOne();
+        }
+    }
+
+    /**
      * Log entries below this may be released: it is the index of the newest snapshot that shares no file with the newest of all, minus the trailing
      * entries, so that falling back to it never meets a gap. Any thread.
      *

@@ -74,7 +74,7 @@ final class SnapshotUpkeep {
         return mergedCount;
     }
 
-    private boolean removeOne() {
+    boolean removeOne() {
         for (final SnapshotManifest expendable : shelf.catalog.expendable(context.retain(), shelf.leased)) {
             if (!givenUp.contains(expendable.name())) {
                 remove(expendable.name());

@@ -94,6 +94,25 @@ final class BackupTest {
         }
     }
 
+    /** Each is asked for on the Snapshotter's thread, in the moment in which the one before is published. */
+    @Test
+    void shouldRemoveOldSnapshotsWhenOneFollowsTheOtherAtOnce() throws Exception {
+        try (StorageEngine engine = StorageEngine.launch(context("data").set("snapshot.incremental", "false"));
+            KeyValueStore store = engine.keyValueStore()) {
+            final CompletableFuture<SnapshotManifest> start = new CompletableFuture<>();
+            CompletableFuture<SnapshotManifest> last = start;
+            for (int i = 0; i < 10; i++) {
+                last = last.thenCompose(before -> {
+                    store.increment(key(0), 1);
+                    return engine.takeSnapshot();
+                });
+            }
+            final CompletableFuture<Integer> kept = last.thenApply(newest -> dir.resolve("data/snapshots").toFile().list().length);
+            start.complete(null);
+            assertTrue(kept.get(1, TimeUnit.MINUTES) <= 3, kept.get() + " snapshots");
+        }
+    }
+
     @Test
     void shouldRefuseADirectoryThatIsInUse() throws Exception {
         final Path target = dir.resolve("backup");

@@ -4,6 +4,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /** Deletes directories through the port, which knows single files and empty directories only. */
 public final class DirectoryTree {
@@ -14,7 +15,7 @@ public final class DirectoryTree {
 
     /** Deletes a file, or a directory with all below it; nothing happens if it is missing. */
     public static void delete(final StorageIo io, final Path path) {
-        delete(io, path, 0);
+        delete(io, io::delete, path, 0);
     }
 
     /**
@@ -23,7 +24,7 @@ public final class DirectoryTree {
      * <p>Overlayfs renames no directory that came with a container's image. There an empty {@code .deleting} is made beside it, durably, which says
      * the same: whatever a crash leaves of the two is removed by the next open.
      */
-    static void retire(final StorageIo io, final Path dir, final String name) {
+    static void retire(final StorageIo io, final Consumer<Path> deletion, final Path dir, final String name) {
         final Path gone = dir.resolve(name + SnapshotNames.DELETING);
         try {
             io.rename(dir.resolve(name), gone);
@@ -36,7 +37,7 @@ public final class DirectoryTree {
             return;
         }
         io.forceDirectory(dir);
-        delete(io, gone);
+        delete(io, deletion, gone, 0);
     }
 
     /** What a crash left of a snapshot that was being taken away: the mark goes last. */
@@ -46,19 +47,19 @@ public final class DirectoryTree {
         delete(io, dir.resolve(name + SnapshotNames.DELETING));
     }
 
-    private static void delete(final StorageIo io, final Path path, final int depth) {
+    private static void delete(final StorageIo io, final Consumer<Path> deletion, final Path path, final int depth) {
         if (!io.exists(path)) {
             return;
         }
         for (final String name : io.list(path)) {
             final Path child = path.resolve(name);
             try {
-                io.delete(child);
+                deletion.accept(child);
             } catch (final StorageException e) {
                 if (e.kind() != StorageException.Kind.EXISTS || depth == DEPTH_MAX) {
                     throw e;
                 }
-                delete(io, child, depth + 1);
+                delete(io, deletion, child, depth + 1);
             }
         }
         io.delete(path);

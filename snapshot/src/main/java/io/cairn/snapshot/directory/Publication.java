@@ -60,7 +60,7 @@ public final class Publication {
     public void discard() {
         try {
             if (renamed) {
-                DirectoryTree.retire(io, snapshots, name);
+                DirectoryTree.retire(io, io::delete, snapshots, name);
             } else {
                 DirectoryTree.delete(io, tmp);
             }

@@ -4,6 +4,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
  * What is done to whole snapshots in their directory: names are found, damaged ones set aside, unneeded ones removed. Every step leaves, whatever
@@ -13,10 +14,13 @@ import java.nio.file.Path;
  */
 public final class SnapshotDirectory {
     private final StorageIo io;
+    private final Consumer<Path> deletion;
     private final Path dir;
 
-    public SnapshotDirectory(final StorageIo io, final Path dir) {
+    /** The files of a snapshot that is no longer needed go by {@code deletion}. */
+    public SnapshotDirectory(final StorageIo io, final Consumer<Path> deletion, final Path dir) {
         this.io = io;
+        this.deletion = deletion;
         this.dir = dir;
     }
 
@@ -57,7 +61,7 @@ public final class SnapshotDirectory {
     /** Takes a snapshot away; returns what went wrong, or null. */
     public String remove(final String name) {
         try {
-            DirectoryTree.retire(io, dir, name);
+            DirectoryTree.retire(io, deletion, dir, name);
             return null;
         } catch (final StorageException e) {
             return "a snapshot that is no longer needed could not be removed: " + e.getMessage();

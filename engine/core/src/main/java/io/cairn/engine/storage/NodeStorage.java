@@ -16,6 +16,7 @@ import io.cairn.wal.WalFinding;
 import io.cairn.wal.WalVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.DirectoryLock;
+import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
 
@@ -56,6 +57,7 @@ public final class NodeStorage implements AutoCloseable {
     private WriteAheadLog log;
     private SnapshotStore snapshots;
     private RestoreReport restoreReport;
+    private final GradualRemoval snapshotRemoval;
     private final StateFactory states;
     /** Written before the threads start, and by the Snapshotter when a snapshot is installed. */
     private volatile NodeState state;
@@ -69,6 +71,8 @@ public final class NodeStorage implements AutoCloseable {
         this.configuration = settings.configuration();
         this.storageIo = settings.storageIo();
         this.states = new StateFactory(settings);
+        snapshotRemoval = new GradualRemoval(storageIo, snapshotDirectory(settings));
+        open.push(snapshotRemoval);
     }
 
     /**
@@ -213,6 +217,11 @@ public final class NodeStorage implements AutoCloseable {
             .epochClockMs(settings.epochClock()::time);
     }
 
+    /** @return what frees the room of removed snapshots; driven by the Snapshotter. */
+    public GradualRemoval snapshotRemoval() {
+        return snapshotRemoval;
+    }
+
     /**
      * Where the rate is limited, small slices keep the Snapshotter from holding a core for long, and small forces from holding up the log's: a group
      * that is forced meanwhile waits for what is queued before it.
@@ -229,6 +238,7 @@ public final class NodeStorage implements AutoCloseable {
             .retain((int)configuration.integer(ConfigKeys.SNAPSHOT_RETAIN))
             .chainMax((int)configuration.integer(ConfigKeys.SNAPSHOT_CHAIN_MAX))
             .rateBytesPerSecond(rate)
+            .removal(rate != 0 && settings.backgroundThreads() ? snapshotRemoval : null)
             .readThreads(settings.backgroundThreads() ? (int)configuration.integer(ConfigKeys.SNAPSHOT_READ_THREADS) : 1)
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .trailingEntries(configuration.integer(ConfigKeys.LOG_TRAILING_ENTRIES));

@@ -209,7 +209,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
             sleepWatch.doWork(nowNs);
         }
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, isIncomplete || positions.snapshotWanted.get() != 0);
-        return work + switch (state) {
+        return work + storage.snapshotRemoval().doWork(nowNs) + switch (state) {
             case IDLE -> decide(nowNs);
             case CAPTURING -> awaitCapture();
             case FORCING -> awaitDurable();
@@ -359,7 +359,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         if (transfers != null && transfers.takeSnapshotWanted()) {
             policy.demand();
         }
-        final int relieved = transfers != null && transfers.receiver().isActive() ? 0 : relief.doWork(nowNs);
+        final int relieved = isReceiving() ? 0 : relief.doWork(nowNs);
         policy.newest(store.newestIndex());
         final long applied = positions.applied.get();
         if (!waiting.isEmpty()) {
@@ -371,6 +371,10 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
             policy.demand();
         }
         if (policy.evaluate(applied, positions.appliedBytes.get(), nowNs) != SnapshotPolicy.Trigger.NONE) {
+            if (!isReceiving()) {
+                // Where one snapshot is due after the other, there is no other time for it.
+                store.removeExpendable();
+            }
             policy.begun();
             begunNs = nowNs;
             statistics.onSnapshotBegun();
@@ -379,8 +383,12 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
             state = State.CAPTURING;
             return 1;
         }
-        // What a snapshot that is being received is built on must not be tidied away.
-        return relieved + (transfers != null && transfers.receiver().isActive() ? 0 : tidy(nowNs));
+        return relieved + (isReceiving() ? 0 : tidy(nowNs));
+    }
+
+    /** What a snapshot that is being received is built on must not be tidied away. */
+    private boolean isReceiving() {
+        return transfers != null && transfers.receiver().isActive();
     }
 
     private void answerWithNewest() {
