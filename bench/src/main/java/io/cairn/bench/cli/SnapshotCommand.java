@@ -7,16 +7,19 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Summary;
+import org.agrona.IoUtil;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
@@ -32,6 +35,7 @@ import java.util.concurrent.TimeUnit;
     })
 final class SnapshotCommand implements Callable<Integer> {
     private static final String INCREMENTAL = "snapshot.incremental";
+    private static final String BACKUP = "backup";
     private static final List<String> TRIGGERS = List.of(
         "snapshot.trigger.entries", "snapshot.trigger.bytes", "snapshot.trigger.ratio", "snapshot.trigger.interval");
 
@@ -70,7 +74,7 @@ final class SnapshotCommand implements Callable<Integer> {
     @Option(names = "--incremental", description = "Let snapshots be incremental; by default each one is full.")
     private boolean isIncremental;
 
-    @Option(names = "--backup", description = "Measure also while the state is backed up, to the disk that has the data.")
+    @Option(names = "--backup", description = "Measure also while the state is backed up, to the disk that has the data; then restore it.")
     private boolean isBackedUp;
 
     private final Progress progress = new Progress();
@@ -107,7 +111,7 @@ final class SnapshotCommand implements Callable<Integer> {
         snapshots.run();
         snapshots.await();
         snapshots.forget();
-        final SnapshotLoop backups = new SnapshotLoop(engine, () -> engine.backup(directory.path().resolve("backup")));
+        final SnapshotLoop backups = new SnapshotLoop(engine, () -> engine.backup(directory.path().resolve(BACKUP)));
         final List<Phase> phases = new ArrayList<>(List.of(new Phase("no snapshot", rate, null), new Phase("during a snapshot", rate, snapshots)));
         if (isBackedUp) {
             phases.add(new Phase("during a backup", rate, backups));
@@ -131,10 +135,31 @@ final class SnapshotCommand implements Callable<Integer> {
         configuration.put("snapshots", snapshots.count());
         configuration.put("snapshotBytesMean", snapshots.bytesMean());
         configuration.put("snapshotMsMean", snapshots.durationMsMean());
-        final Document document = bench.document("snapshot", directory, configuration, series, List.of(), byRun, findings(phases, byRun));
+        final List<String> findings = findings(phases, byRun);
+        if (isBackedUp) {
+            progress.say("restoring a last backup");
+            backups.run();
+            backups.await();
+            findings.add(compareRestored(directory.path(), engine.digest()));
+        }
+        final Document document = bench.document("snapshot", directory, configuration, series, List.of(), byRun, findings);
         progress.done();
         output.write(spec.commandLine().getOut(), document, Bench.histograms(series));
         return Bench.exitCode(series, bench.target());
+    }
+
+    private String compareRestored(final Path directory, final long digest) {
+        final Path restored = directory.resolve("restored-" + UUID.randomUUID());
+        try {
+            final long restoredDigest = EmbeddedEngine.digestOfBackup(directory.resolve(BACKUP), restored, engineOptions.settings());
+            if (restoredDigest != digest) {
+                throw new BenchException("the restored backup has the digest " + Long.toHexString(restoredDigest) + ", the node has "
+                    + Long.toHexString(digest));
+            }
+            return "the last backup was restored and has the digest of the node, " + Long.toHexString(digest);
+        } finally {
+            IoUtil.delete(restored.toFile(), true);
+        }
     }
 
     private static List<String> findings(final List<Phase> phases, final List<List<Result>> byRun) {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * An engine on a real directory, opened for a benchmark. Owned by the thread that drives the load.
@@ -37,6 +38,29 @@ public final class EmbeddedEngine implements AutoCloseable {
      * @return ready for commands.
      */
     public static EmbeddedEngine open(final Path directory, final EngineSettings settings) {
+        final EngineContext context = context(directory, settings);
+        final long startNs = System.nanoTime();
+        final StorageEngine engine = StorageEngine.launch(context);
+        return new EmbeddedEngine(engine, System.nanoTime() - startNs);
+    }
+
+    /**
+     * Restores a backup and opens it.
+     *
+     * @param backup    directory with copies.
+     * @param directory new, for log and snapshots too.
+     * @param settings  what differs from the profile.
+     * @return as {@link #digest}.
+     */
+    public static long digestOfBackup(final Path backup, final Path directory, final EngineSettings settings) {
+        final Supplier<EngineContext> apart = () -> context(directory, settings).set(ConfigKeys.WAL_DIR, "").set(ConfigKeys.SNAPSHOT_DIR, "");
+        new Backup(backup).restore(apart.get(), null);
+        try (StorageEngine restored = StorageEngine.launch(apart.get())) {
+            return restored.digest(false).value();
+        }
+    }
+
+    private static EngineContext context(final Path directory, final EngineSettings settings) {
         final EngineContext context = new EngineContext().dataDirectory(directory);
         if (settings.file() != null) {
             context.configurationFile(settings.file());
@@ -51,9 +75,7 @@ public final class EmbeddedEngine implements AutoCloseable {
             context.set(ConfigKeys.THREADING_MODE, settings.threading().name().toLowerCase(Locale.ROOT));
         }
         settings.overrides().forEach(context::set);
-        final long startNs = System.nanoTime();
-        final StorageEngine engine = StorageEngine.launch(context);
-        return new EmbeddedEngine(engine, System.nanoTime() - startNs);
+        return context;
     }
 
     /**
@@ -94,6 +116,15 @@ public final class EmbeddedEngine implements AutoCloseable {
      */
     public CompletableFuture<SnapshotManifest> backup(final Path directory) {
         return engine.backup(new Backup(directory).retain(2).rateBytesPerSecond(configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE)));
+    }
+
+    /**
+     * The digest of the state.
+     *
+     * @return equal for equal keys and values.
+     */
+    public long digest() {
+        return engine.digest(false).value();
     }
 
     /**
