@@ -34,6 +34,9 @@ import java.util.concurrent.locks.LockSupport;
  * <p>
  * Either way every page of a prepared segment is dirty, where the appender stores through the mapping: a store to a clean page would fault, a page
  * that is dirty already costs nothing. Write-back makes pages clean again after a while, hence the touching ahead of the appender.
+ * <p>
+ * Not so where answers wait for forces and the log grows slowly. There the kernel would write the dirty segment before it is used, all at once, and
+ * every force would wait for that. So it is forced slice by slice while it is prepared, and stays clean until it is touched.
  */
 public final class SegmentAllocator implements Agent {
     static final int RETIRED_CAPACITY = 1024;
@@ -45,6 +48,8 @@ public final class SegmentAllocator implements Agent {
     private static final int SLICE_LENGTH = 64 * SegmentDescriptor.PAGE_LENGTH;
     private static final int REST_SHARE = 3;
     private static final long REST_MAX_NS = 5_000_000L;
+    /** A log is slow that needs a segment more seldom. */
+    private static final long SLOW_MS = 5_000;
 
     private final WalContext context;
     private final StorageIo storageIo;
@@ -65,6 +70,8 @@ public final class SegmentAllocator implements Agent {
     private Segment touched;
     private int touchedUntil;
     private long sliceStartNs;
+    private long preparedMs = Long.MAX_VALUE;
+    private boolean isKeptClean;
     private boolean diskFull;
     private int fullCycles;
     private int pinnedCycles;
@@ -257,6 +264,7 @@ public final class SegmentAllocator implements Agent {
 
     private int prepareOne() {
         sliceStartNs = System.nanoTime();
+        isKeptClean = context.isPreparingGently() && !context.acknowledgesUnforced() && context.epochClockMs().getAsLong() - SLOW_MS > preparedMs;
         final Segment segment;
         if (!pool.isEmpty()) {
             final Segment old = pool.poll();
@@ -271,6 +279,7 @@ public final class SegmentAllocator implements Agent {
         if (segment == null) {
             return 0;
         }
+        preparedMs = context.epochClockMs().getAsLong();
         if (!ready.offer(segment)) {
             throw new IllegalStateException("no room for a prepared segment");
         }
@@ -287,13 +296,13 @@ public final class SegmentAllocator implements Agent {
             file.allocate(context.segmentBytes());
             region = file.map(0, context.segmentBytes(), true);
             region.advise(Advice.RANDOM);
-            dirty(region);
+            dirty(file, region);
             final Segment segment = new Segment(file, region, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong());
             region.advise(Advice.DONT_NEED);
             file.force();
-            if (isTouching) {
-                dirty(region);
+            if (isTouching && !isKeptClean) {
+                dirty(file, region);
             }
             return publish(segment) ? segment : null;
         } catch (final StorageException failure) {
@@ -302,14 +311,22 @@ public final class SegmentAllocator implements Agent {
         }
     }
 
-    private void dirty(final MappedRegion region) {
+    private void dirty(final StorageFile file, final MappedRegion region) {
         for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
             final int until = Math.min(context.segmentBytes(), at + SLICE_LENGTH);
             if (!region.populate(at, until - at)) {
                 touchPages(region.buffer().addressOffset(), at, until);
             }
-            rest();
+            endSlice(file, region);
         }
+    }
+
+    private void endSlice(final StorageFile file, final MappedRegion region) {
+        if (isKeptClean && !closing && !isUrgent()) {
+            region.advise(Advice.DONT_NEED);
+            file.force();
+        }
+        rest();
     }
 
     /**
@@ -383,7 +400,7 @@ public final class SegmentAllocator implements Agent {
             storageIo.rename(path, temporary);
             for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
                 region.buffer().setMemory(at, Math.min(SLICE_LENGTH, context.segmentBytes() - at), (byte)0);
-                rest();
+                endSlice(file, region);
             }
             final Segment segment = new Segment(file, region, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong());

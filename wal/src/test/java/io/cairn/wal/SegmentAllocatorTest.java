@@ -1,0 +1,49 @@
+package io.cairn.wal;
+
+import io.cairn.wal.io.SimulatedStorageIo;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.file.Path;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+final class SegmentAllocatorTest {
+    private static final int SEGMENT_BYTES = 1 << 20;
+    private static final int SECTOR_BYTES = 512;
+    private static final int ENTRIES = 30_000;
+    /** Fewer than half a segment, so that the next one is never urgent. */
+    private static final int GROUP = 500;
+
+    private long nowMs;
+    private int unforcedMax;
+
+    /** Recycled segments show it: their zeros differ from what the disk has. */
+    @ParameterizedTest
+    @CsvSource({"1000, false, true", "1, false, false", "1000, true, false"})
+    void shouldForceSegmentsSliceBySliceWhenAnswersWaitForASlowLog(final long groupMs, final boolean isUnforced, final boolean isSliced) {
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1).writeBackOneOf(Integer.MAX_VALUE)) {
+            final LogFixture fixture = new LogFixture(Path.of("/log"), disk);
+            try (WriteAheadLog log = new WriteAheadLog(
+                fixture.context().segmentBytes(SEGMENT_BYTES).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude())) {
+                fixture.log = log;
+                disk.observer((number, operation, path) -> unforcedMax = Math.max(unforcedMax, disk.unforced()));
+                for (int index = 1; index < ENTRIES; index += GROUP) {
+                    fixture.appendAll(index, index + GROUP - 1, 1);
+                    log.force();
+                    log.releasePrefix(index);
+                    nowMs += groupMs;
+                    log.allocator().doWork();
+                }
+                assertEquals(isSliced, unforcedMax * SECTOR_BYTES < SEGMENT_BYTES / 2, unforcedMax + " sectors waited at once");
+                try (SimulatedStorageIo after = disk.afterPowerLoss(2)) {
+                    final LogFixture again = new LogFixture(fixture.dir, after);
+                    try (WriteAheadLog recovered = new WriteAheadLog(again.context().segmentBytes(SEGMENT_BYTES).conclude())) {
+                        again.log = recovered;
+                        again.checkAll(recovered.firstIndex(), ENTRIES, 1);
+                    }
+                }
+            }
+        }
+    }
+}
