@@ -22,8 +22,9 @@ import java.util.function.Consumer;
  *
  * <p>What comes are the commands as they were logged, in order and each once; {@link KeyValueChanges} makes keys and values of those of the key-value
  * machine. An embedded engine's stream also has those that did not take effect: a condition that did not hold, and within a session a command that
- * was sent again ({@link #sessionId()} and {@link #serial()} tell). A member leaves them out as far as it knows, which is of what it applied since
- * its start. To resume after a restart, subscribe from the last index handled plus one.
+ * was sent again ({@link #sessionId()} and {@link #serial()} tell). They are left out by a member, and for a handler that
+ * {@link Handler#wantsEffectsOnly asks for it}, as far as the node knows them: among the last two million entries that it applied since its start.
+ * To resume after a restart, subscribe from the last index handled plus one.
  *
  * <p>Owner: one thread at a time. A stream of an embedded engine pins the segment it stands in until {@link #poll} moves it on or {@link #close} ends
  * it, so a reader that stopped keeps one segment from being recycled; otherwise it never holds up the engine. Closing the engine, or the client,
@@ -65,6 +66,15 @@ public final class ChangeStream implements AutoCloseable {
          * @param length      of the command in bytes.
          */
         void onChange(long index, long term, long timestampMs, DirectBuffer command, int offset, int length);
+
+        /**
+         * Whether an embedded engine is to leave out the commands that changed nothing, as a member does for its clients.
+         *
+         * @return false unless it is overridden.
+         */
+        default boolean wantsEffectsOnly() {
+            return false;
+        }
     }
 
     /**
@@ -79,7 +89,7 @@ public final class ChangeStream implements AutoCloseable {
      */
     public synchronized int poll(final Handler to, final int limit) {
         handler = to;
-        return changes.poll(taker, limit);
+        return to.wantsEffectsOnly() ? changes.pollEffects(taker, limit) : changes.poll(taker, limit);
     }
 
     private void handOver(

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
  * stream.poll(new KeyValueChanges(change -> cache.put(change.key(), change.value())), 1_000);
  * }</pre>
  *
- * <p>A batch gives a change for each operation, all with one index. The stream of an embedded engine also has commands that changed nothing, such as
- * a put whose condition did not hold: read the key where that matters. One thread.
+ * <p>A batch gives a change for each operation, all with one index. Commands that changed nothing, such as a put whose condition did not
+ * hold, give none, as far as the node {@link ChangeStream knows them}. One thread.
  */
 public final class KeyValueChanges implements ChangeStream.Handler {
     /** Changes of every table. */
@@ -47,6 +47,11 @@ public final class KeyValueChanges implements ChangeStream.Handler {
         this.tableId = tableId;
         this.consumer = consumer;
         prefix.wrap(new UnsafeBuffer(keyPrefix.clone()), 0, keyPrefix.length);
+    }
+
+    @Override
+    public boolean wantsEffectsOnly() {
+        return true;
     }
 
     @Override

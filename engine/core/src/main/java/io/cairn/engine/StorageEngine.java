@@ -312,7 +312,7 @@ public final class StorageEngine implements AutoCloseable {
                 throw new EngineException("the engine is closed");
             }
             final ChangeStream stream = new ChangeStream(
-                new LogChanges(storage.log().newCursor(), pipeline::committedIndex, fromIndex), streams::remove);
+                new LogChanges(storage.log().newCursor(), pipeline.positions(), fromIndex), streams::remove);
             streams.add(stream);
             return stream;
         }

@@ -50,6 +50,26 @@ final class ChangeStreamTest {
     }
 
     @Test
+    void shouldGiveNoKeyValueChangeWhenAConditionDidNotHold() {
+        try (StorageEngine engine = StorageEngine.launch(context()); var store = engine.keyValueStore();
+            ChangeStream effects = engine.subscribe(1); ChangeStream commands = engine.subscribe(1)) {
+            final List<String> values = new ArrayList<>();
+            final KeyValueChanges changes = new KeyValueChanges(change -> values.add(new String(change.value(), StandardCharsets.UTF_8)));
+            for (int i = 0; i < 100; i++) {
+                store.putIfAbsent(bytes("key-" + i), bytes("first"));
+                store.putIfAbsent(bytes("key-" + i), bytes("refused"));
+                store.put(bytes("key-" + i), bytes("last"));
+                effects.poll(changes, 1_000);
+                assertEquals(List.of("first", "last"), values);
+                values.clear();
+            }
+            final MutableLong logged = new MutableLong();
+            commands.poll((index, term, timestampMs, command, offset, length) -> logged.increment(), 1_000);
+            assertEquals(300, logged.get());
+        }
+    }
+
+    @Test
     void shouldGiveTheCommandsAsTheyWereSentAndResumeFromAnIndex() {
         final List<String> seen = new ArrayList<>();
         final MutableLong last = new MutableLong();

@@ -188,7 +188,7 @@ public final class ChangeDesk implements AutoCloseable {
         int passed = 0;
         int result = 1;
         while (result > 0 && passed < ENTRIES_LIMIT && writer.length < ANSWER_BYTES) {
-            result = changes.poll(writer, 1);
+            result = changes.pollEffects(writer, 1);
             passed += Math.max(0, result);
         }
         if (writer.length > 0) {
@@ -213,7 +213,7 @@ public final class ChangeDesk implements AutoCloseable {
                 return reading;
             }
         }
-        final Reading reading = new Reading(new LogChanges(cursors.get(), positions.applied::get, index));
+        final Reading reading = new Reading(new LogChanges(cursors.get(), positions, index));
         readings.add(reading);
         return reading;
     }
@@ -276,7 +276,7 @@ public final class ChangeDesk implements AutoCloseable {
         @Override
         public void take(
             final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int commandLength) {
-            if (positions.outcomes.mayHaveTakenEffect(index) && (!request.isSelective() || isWanted(command, offset, commandLength))) {
+            if (!request.isSelective() || isWanted(command, offset, commandLength)) {
                 length = ChangesReply.Entry.write(entries, length, index, term, timestampMs, changes, command, offset, commandLength);
             }
         }

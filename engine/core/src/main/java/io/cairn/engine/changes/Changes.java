@@ -36,6 +36,17 @@ public interface Changes extends AutoCloseable {
      */
     int poll(Taker taker, int limit);
 
+    /**
+     * As {@link #poll}, without the commands that are known to have changed nothing. Those never come from a member.
+     *
+     * @param taker gets the commands; it may close this.
+     * @param limit most entries to look at.
+     * @return as there.
+     */
+    default int pollEffects(final Taker taker, final int limit) {
+        return poll(taker, limit);
+    }
+
     /** @return index of the entry that comes next. */
     long nextIndex();
 

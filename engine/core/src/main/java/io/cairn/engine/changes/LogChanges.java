@@ -2,17 +2,16 @@ package io.cairn.engine.changes;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.pipeline.link.EntryDescriptor;
+import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
-
-import java.util.function.LongSupplier;
 
 /**
  * Changes read without copies from the mapped segments of this node's log while it goes on. One thread at a time; pins the segment it stands in.
  */
 public final class LogChanges implements Changes {
     private final LogCursor cursor;
-    private final LongSupplier lastIndex;
+    private final PipelinePositions positions;
     private long nextIndex;
     /** Of the command that was handed over last: kept here, since the memory it lay in may be gone when somebody asks. */
     private long sessionId;
@@ -22,12 +21,12 @@ public final class LogChanges implements Changes {
 
     /**
      * @param cursor    of the log; closed with this.
-     * @param lastIndex up to which entries may be seen.
+     * @param positions of the node.
      * @param fromIndex first entry wanted.
      */
-    public LogChanges(final LogCursor cursor, final LongSupplier lastIndex, final long fromIndex) {
+    public LogChanges(final LogCursor cursor, final PipelinePositions positions, final long fromIndex) {
         this.cursor = cursor;
-        this.lastIndex = lastIndex;
+        this.positions = positions;
         nextIndex = fromIndex;
     }
 
@@ -39,11 +38,21 @@ public final class LogChanges implements Changes {
      */
     @Override
     public int poll(final Taker taker, final int limit) {
+        return poll(taker, limit, false);
+    }
+
+    /** What a command came to is known once it is applied. */
+    @Override
+    public int pollEffects(final Taker taker, final int limit) {
+        return poll(taker, limit, true);
+    }
+
+    private int poll(final Taker taker, final int limit, final boolean isForEffects) {
         if (isClosed) {
             return CLOSED;
         }
         // In this order: whoever sees what is committed behind an installed snapshot sees that the log was discarded up to there.
-        final long last = lastIndex.getAsLong();
+        final long last = isForEffects ? positions.outcomes.lastIndex() : positions.committed.get();
         if (nextIndex <= last && nextIndex < cursor.discardedBelow()) {
             return COMPACTED;
         }
@@ -56,7 +65,7 @@ public final class LogChanges implements Changes {
             if (!cursor.next()) {
                 return count == 0 && cursor.isCompacted() ? COMPACTED : count;
             }
-            if (cursor.type() == RecordDescriptor.COMMAND) {
+            if (cursor.type() == RecordDescriptor.COMMAND && (!isForEffects || positions.outcomes.mayHaveTakenEffect(nextIndex))) {
                 handOver(taker);
             }
             nextIndex++;

@@ -4,7 +4,7 @@ package io.cairn.engine.pipeline.link;
  * Which of the newest entries changed nothing when they were applied: a condition did not hold, a command came again, a session had expired. The log
  * does not say it, so it is known of what was applied since the start, and of the last {@value #WINDOW} entries.
  *
- * <p>Writer: the Applier, before it publishes how far it is. Others ask about entries up to there. Nothing is kept until the first such entry, and a
+ * <p>Writer: the Applier, before it answers a command. Nothing is kept until the first such entry, and a
  * bit for each entry from then on.
  */
 public final class Outcomes {
@@ -14,8 +14,8 @@ public final class Outcomes {
     private static final int WORDS = WINDOW * 2 / Long.SIZE;
     private static final int WORD_SHIFT = 6;
 
+    private final Position latest = new Position(0);
     private long[] idle;
-    private long latest;
     private volatile long firstKnown;
 
     Outcomes(final long appliedIndex) {
@@ -29,8 +29,8 @@ public final class Outcomes {
      */
     public void begin(final long appliedIndex) {
         idle = null;
-        latest = appliedIndex;
         firstKnown = appliedIndex + 1;
+        latest.set(appliedIndex);
     }
 
     /**
@@ -40,11 +40,19 @@ public final class Outcomes {
      * @param tookEffect whether it changed something.
      */
     public void record(final long index, final boolean tookEffect) {
-        latest = index;
+        if (idle != null || !tookEffect) {
+            note(index, tookEffect);
+        }
+        latest.set(index);
+    }
+
+    /** @return the last entry that was recorded; nobody has had the answer to a later one. Any thread. */
+    public long lastIndex() {
+        return latest.get();
+    }
+
+    private void note(final long index, final boolean tookEffect) {
         if (idle == null) {
-            if (tookEffect) {
-                return;
-            }
             idle = new long[WORDS];
         }
         final int word = (int)(index >>> WORD_SHIFT) & WORDS - 1;
@@ -57,14 +65,14 @@ public final class Outcomes {
     }
 
     /**
-     * Any thread, of an entry that is applied as far as was published.
+     * Any thread, of an entry up to {@link #lastIndex}.
      *
      * @param index of it.
      * @return false where it is known to have changed nothing.
      */
     public boolean mayHaveTakenEffect(final long index) {
         final long[] known = idle;
-        return known == null || index < firstKnown || latest - index > WINDOW ||
+        return known == null || index < firstKnown || latest.get() - index > WINDOW ||
             (known[(int)(index >>> WORD_SHIFT) & WORDS - 1] & 1L << index) == 0;
     }
 }
