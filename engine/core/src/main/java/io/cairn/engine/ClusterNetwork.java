@@ -13,6 +13,7 @@ import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.config.MemberIds;
 import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
+import io.cairn.engine.gate.Gate;
 import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.gateway.ClientGateway;
 import io.cairn.engine.gateway.GatewaySettings;
@@ -21,6 +22,7 @@ import io.cairn.engine.pipeline.sequencer.MemberSettings;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftSettings;
+import io.cairn.engine.seal.MemberGuard;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.transport.AeronNetwork;
 import io.cairn.engine.transport.AeronTransport;
@@ -94,12 +96,15 @@ final class ClusterNetwork implements AutoCloseable {
                 configuration.choice(ConfigKeys.CLUSTER_DRIVER, DriverMode.class),
                 configuration.choice(ConfigKeys.THREADING_MODE, ThreadingMode.class),
                 Runtime.getRuntime().availableProcessors());
+        final Authenticator authenticator = MemberSecrets.authenticator(cluster, configuration);
+        final boolean isNew = isOfNoCluster(storage, id) || ClusterRecovery.isLastStep(storage, id);
+        final MemberGuard guard = MemberSecrets.guard(cluster, authenticator, configuration, storage, isNew);
+        final Gate gate = Gate.ofMember(authenticator, guard != null && guard.isRequired());
         final DriverDirectory own = cluster.aeronDirectory() == null && mode != DriverMode.EXTERNAL ? DriverDirectory.ofMember(dataDirectory) : null;
         final Path given = cluster.aeronDirectory() == null ? DriverDirectory.of(dataDirectory) : cluster.aeronDirectory();
         final IdleKind idle = configuration.choice(ConfigKeys.IDLE_DRIVER, IdleKind.class);
-        final AeronNetwork network = openNetwork(mode, idle, own, given, errorHandler);
+        final AeronNetwork network = openNetwork(mode, idle, own, given, gate, errorHandler);
         try {
-            final Authenticator authenticator = MemberSecrets.authenticator(cluster, configuration);
             final AeronTransport transport = network.newTransport(
                 id,
                 cluster.isSharedMemory(),
@@ -107,7 +112,7 @@ final class ClusterNetwork implements AutoCloseable {
                 (int)configuration.integer(ConfigKeys.CLUSTER_MTU),
                 list.endpoint(id),
                 addresses,
-                MemberSecrets.guard(cluster, authenticator, configuration, storage, isOfNoCluster(storage, id)));
+                guard);
             final RequestSource.Factory gateway =
                 newGateway(cluster, authenticator, configuration, transport, network, addresses, errorHandler, engineHandler);
             return new ClusterNetwork(network, own, newMember(cluster, storage, settings, transport, gateway));
@@ -122,9 +127,9 @@ final class ClusterNetwork implements AutoCloseable {
     }
 
     private static AeronNetwork openNetwork(
-        final DriverMode mode, final IdleKind idle, final DriverDirectory own, final Path given, final ErrorHandler errorHandler) {
+        final DriverMode mode, final IdleKind idle, final DriverDirectory own, final Path given, final Gate gate, final ErrorHandler errorHandler) {
         try {
-            return AeronNetwork.open(mode, idle, own == null ? () -> given : own, errorHandler);
+            return AeronNetwork.open(mode, idle, own == null ? () -> given : own, gate, errorHandler);
         } catch (final RuntimeException ex) {
             CloseHelper.quietClose(own);
             throw ex;

@@ -87,6 +87,18 @@ public final class ClusterRecovery {
         return found;
     }
 
+    /** Whether nothing was logged since {@link #accept}: every other member of this cluster will come with an empty directory. */
+    static boolean isLastStep(final NodeStorage storage, final int id) {
+        final WriteAheadLog log = storage.log();
+        final byte[] stored = storage.founding().read();
+        if (stored == null || log.lastIndex() == 0 || log.configurationAtOrBelow(log.lastIndex()) != log.lastIndex() || log.repairs().count() > 0) {
+            return false;
+        }
+        final ClusterConfiguration founding = ConfigurationCodec.decode(stored);
+        return founding.clusterId() != 0 && founding.membership().members() == 1L << id && founding.membership().incarnation(id) == 0 &&
+            configuration(storage).membership().members() == 1L << id;
+    }
+
     private static int owner(final Membership membership, final long incarnation) {
         for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);

@@ -245,6 +245,7 @@ final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.CLIENT_MESSAGES_DROPPED, counts.clientMessagesDropped.get());
         set(EngineCounter.CLIENT_CONNECTIONS_REFUSED, counts.clientConnectionsRefused.get());
         set(EngineCounter.MEMBER_MESSAGES_REFUSED, counts.memberMessagesRefused.get());
+        set(EngineCounter.DATAGRAMS_REFUSED, counts.datagramsRefused.get());
         set(EngineCounter.SNAPSHOT_SENT_BYTES, counts.snapshotBytesSent.get());
         set(EngineCounter.INCREMENTS_SENT, counts.incrementsSent.get());
         set(EngineCounter.INCREMENT_SENT_BYTES, counts.incrementBytesSent.get());

@@ -69,7 +69,7 @@ final class MemberSecrets {
     }
 
     /**
-     * @param isNew whether the directory belongs to no cluster yet.
+     * @param isNew whether the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
      * @return what seals messages between members; null where they prove nothing.
      */
     static MemberGuard guard(

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -120,6 +121,23 @@ final class MembersProofTest {
             throw new AssertionError(IntStream.range(0, MEMBERS).filter(id -> id != last)
                 .mapToObj(id -> members.status(id).toString()).collect(Collectors.joining("\n")), ex);
         }
+    }
+
+    @Test
+    void shouldRequireProofsInAClusterThatBeginsWithABackup() throws Exception {
+        launch("auto");
+        put("key-", 1);
+        final int id = members.leader();
+        members.engine(id).backup(dir.resolve("backup")).get(60, TimeUnit.SECONDS);
+        members.close();
+        IoUtil.delete(members.directory(id).toFile(), false);
+        final Supplier<EngineContext> context = () -> new EngineContext().dataDirectory(members.directory(id))
+            .profile("small").set("wal.record.max", "64k").set("wal.segment.size", "1m");
+        new Backup(dir.resolve("backup")).restore(context.get(), null);
+        ClusterRecovery.examine(context.get(), id).accept();
+        members.launch(id);
+        assertEquals(List.of(), members.engine(id).warnings());
+        assertTrue(Files.exists(members.directory(id).resolve("proof")));
     }
 
     @Test

@@ -7,11 +7,9 @@ import io.aeron.Publication;
 import io.aeron.Subscription;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
-import io.cairn.engine.client.KeyValueStore;
-import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.connection.ClientCodec;
 import io.cairn.engine.connection.ClientMessage;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.sequencer.MemberControl;
 import io.cairn.engine.raft.Message;
 import io.cairn.engine.seal.SealedStream;
 import io.cairn.engine.status.EngineCounter;
@@ -20,6 +18,7 @@ import io.cairn.engine.transfer.TransferMessage;
 import io.cairn.engine.transport.MessageCodec;
 import io.cairn.engine.transport.RecordRun;
 import io.cairn.engine.transport.TransportChannels;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
@@ -31,31 +30,30 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.IntStream;
+import java.util.concurrent.CompletableFuture;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static io.cairn.engine.OverheardCluster.MEMBERS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * A cluster whose ports are reached by somebody without its secret: who has a media driver of the same kind, the product's own encoders, and
  * everything that members said to each other since they started. It changes nothing and stops nobody, and clients come in beside it.
+ *
+ * <p>One member has a media driver outside, so it has no gate and shows no passes, as an older program. The stranger is on its host, and so gets
+ * streams at all ports of the others as well: here the seals and the gateway are all that stands in its way.
  */
 @Timeout(400)
 final class StrangersTest {
-    private static final int MEMBERS = 3;
-    private static final SharedSecret SECRET = new SharedSecret("a secret of sufficient length".getBytes(UTF_8));
+    private static final int WITHOUT_GATE = 2;
     private static final long TERM_OF_STRANGER = 1_000_000;
     /** Of a frame of Aeron, whose payload follows. */
     private static final int FRAME_HEADER_LENGTH = 32;
@@ -66,77 +64,36 @@ final class StrangersTest {
     @TempDir
     Path dir;
 
-    private final Members members = new Members();
-    private RecordingRelay relay;
+    private OverheardCluster cluster;
+    private Members members;
+    private MediaDriver driverOfMember;
     private MediaDriver driver;
     private Aeron aeron;
 
-    private static int port(final String endpoint) {
-        return Integer.parseInt(endpoint.substring(endpoint.indexOf(':') + 1));
-    }
-
-    /** Members know each other by name, and a name leads past the relay to everybody but its owner. */
     @BeforeEach
     void launch() {
-        members.cluster(cluster -> {
-            final String own = "member-" + cluster.memberId();
-            for (int id = 0; id < MEMBERS; id++) {
-                cluster.member(id, "member-" + id + ":" + port(members.endpoint(id)));
+        driverOfMember = newDriver("outside");
+        cluster = new OverheardCluster(dir, member -> {
+            if (member.memberId() == WITHOUT_GATE) {
+                member.aeronDirectory(dir.resolve("outside"));
             }
-            cluster.authenticator(SECRET).hostLookup(host -> InetAddress.getAllByName(own.equals(host) ? "127.0.0.1" : RecordingRelay.ADDRESS));
-            listen();
-        });
-        // Nobody is elected but for a reason, however busy the machine is.
-        members.engine(engine -> engine.set("cluster.election.timeout.min", "4s").set("cluster.election.timeout.max", "8s"))
-            .launch(dir.resolve("members"), false, MEMBERS);
-        driver = MediaDriver.launch(new MediaDriver.Context()
-            .aeronDirectoryName(dir.resolve("stranger").toString())
-            .threadingMode(ThreadingMode.SHARED)
-            .asyncExecutorEnabled(false)
-            .dirDeleteOnShutdown(true));
+        }, id -> id == WITHOUT_GATE);
+        members = cluster.members();
+        driver = newDriver("stranger");
         aeron = Aeron.connect(new Aeron.Context().aeronDirectoryName(driver.aeronDirectoryName()));
     }
 
-    /** Before the first member is there. */
-    private void listen() {
-        if (relay == null) {
-            try {
-                relay = new RecordingRelay(IntStream.range(0, MEMBERS)
-                    .flatMap(id -> IntStream.range(1, 4).map(port -> port(members.endpoint(id)) + port)).boxed().toList());
-            } catch (final IOException ex) {
-                throw new IllegalStateException(ex);
-            }
-        }
+    private MediaDriver newDriver(final String name) {
+        return MediaDriver.launch(new MediaDriver.Context()
+            .aeronDirectoryName(dir.resolve(name).toString())
+            .threadingMode(ThreadingMode.SHARED)
+            .asyncExecutorEnabled(false)
+            .dirDeleteOnShutdown(true));
     }
 
     @AfterEach
     void close() {
-        aeron.close();
-        driver.close();
-        members.close();
-        relay.close();
-    }
-
-    private void assertServes(final int number) {
-        final byte[] key = ("key-" + number).getBytes(UTF_8);
-        final CairnClientContext context = members.context().authenticator(SECRET).timeout(Duration.ofSeconds(20))
-            .hostLookup(host -> InetAddress.getAllByName("127.0.0.1"));
-        try (CairnClient client = CairnClient.connect(context); KeyValueStore store = client.keyValueStore()) {
-            store.put(key, key);
-            assertArrayEquals(key, store.get(key));
-        }
-    }
-
-    /** What must not change: term, leader, members, and what everybody has stored. */
-    private String state() {
-        members.awaitEqualStates();
-        final StringBuilder text = new StringBuilder();
-        for (int id = 0; id < MEMBERS; id++) {
-            final MemberStatus status = members.status(id);
-            text.append(status.term()).append(' ').append(status.leader()).append(' ').append(status.configuration()).append(' ')
-                .append(members.engine(id).digest(false).value()).append('\n');
-        }
-        return text.toString();
+        CloseHelper.closeAll(aeron, driver, cluster, driverOfMember);
     }
 
     private long refused(final int id) {
@@ -144,7 +101,7 @@ final class StrangersTest {
     }
 
     private ExclusivePublication publicationTo(final int port, final int streamId) {
-        final ExclusivePublication publication = aeron.addExclusivePublication("aeron:udp?term-length=1m|endpoint=127.0.0.1:" + port, streamId);
+        final ExclusivePublication publication = aeron.addExclusivePublication("aeron:udp?term-length=64k|endpoint=127.0.0.1:" + port, streamId);
         Members.await(publication::isConnected);
         return publication;
     }
@@ -159,21 +116,21 @@ final class StrangersTest {
 
     @Test
     void shouldPassOverNoiseOnAllPorts() throws IOException {
-        assertServes(0);
-        final String before = state();
+        cluster.assertServes(0);
+        final String before = cluster.state();
         final Random random = new Random(3);
         final byte[] noise = new byte[1_400];
         try (DatagramSocket socket = new DatagramSocket()) {
             for (int i = 0; i < 20_000; i++) {
                 random.nextBytes(noise);
                 socket.send(new DatagramPacket(noise, random.nextInt(noise.length), new InetSocketAddress(
-                    "127.0.0.1", port(members.endpoint(i % MEMBERS)) + i / MEMBERS % TransportChannels.PORTS)));
+                    "127.0.0.1", cluster.port(i % MEMBERS) + i / MEMBERS % TransportChannels.PORTS)));
             }
         }
         // The same behind frames of the network's own, on all ports that are listened to.
         final UnsafeBuffer text = new UnsafeBuffer(noise);
         for (int port = 1; port < 4; port++) {
-            try (ExclusivePublication publication = publicationTo(port(members.endpoint(0)) + port, streamOf(0, port))) {
+            try (ExclusivePublication publication = publicationTo(cluster.port(0) + port, streamOf(0, port))) {
                 for (int i = 0; i < 2_000; i++) {
                     random.nextBytes(noise);
                     say(publication, text, 1 + random.nextInt(noise.length - 1));
@@ -181,8 +138,8 @@ final class StrangersTest {
             }
         }
         Members.await(() -> refused(0) >= 2_000);
-        assertEquals(before, state());
-        assertServes(1);
+        assertEquals(before, cluster.state());
+        cluster.assertServes(1);
     }
 
     /** The cluster's identity stands in every message that anybody can read. */
@@ -202,8 +159,8 @@ final class StrangersTest {
 
     @Test
     void shouldPassOverWellFormedMessagesWithoutASeal() {
-        assertServes(0);
-        final String before = state();
+        cluster.assertServes(0);
+        final String before = cluster.state();
         final MessageCodec codec = new MessageCodec(clusterId());
         final TransferCodec transfers = new TransferCodec(codec::clusterId);
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[1_024]);
@@ -211,7 +168,7 @@ final class StrangersTest {
         message.term = TERM_OF_STRANGER;
         long said = 0;
         for (int to = 0; to < MEMBERS; to++) {
-            final int base = port(members.endpoint(to));
+            final int base = cluster.port(to);
             try (ExclusivePublication control = publicationTo(base + 1, streamOf(to, 1));
                 ExclusivePublication log = publicationTo(base + 2, streamOf(to, 2));
                 ExclusivePublication snapshots = publicationTo(base + 3, streamOf(to, 3))) {
@@ -240,15 +197,15 @@ final class StrangersTest {
         }
         final long expected = said;
         Members.await(() -> refused(0) + refused(1) + refused(2) >= expected);
-        assertEquals(before, state());
-        assertServes(1);
+        assertEquals(before, cluster.state());
+        cluster.assertServes(1);
     }
 
     /** @return what members said to the ports with that distance from their first one. */
     private List<byte[]> messages(final int distance) {
         final List<byte[]> found = new ArrayList<>();
-        for (final RecordingRelay.Heard heard : relay.heard()) {
-            if ((heard.port() - port(members.endpoint(0))) % TransportChannels.PORTS == distance) {
+        for (final RecordingRelay.Heard heard : cluster.heard()) {
+            if ((heard.port() - cluster.port(0)) % TransportChannels.PORTS == distance) {
                 final UnsafeBuffer frames = new UnsafeBuffer(heard.bytes());
                 for (int at = 0; at + FRAME_HEADER_LENGTH < frames.capacity();) {
                     final int length = frames.getInt(at, ByteOrder.LITTLE_ENDIAN);
@@ -271,22 +228,22 @@ final class StrangersTest {
     @Test
     void shouldPassOverWhatMembersSaidBefore() throws IOException {
         for (int i = 0; i < 5; i++) {
-            assertServes(i);
+            cluster.assertServes(i);
         }
-        final String before = state();
+        final String before = cluster.state();
         repeat();
-        assertEquals(before, state());
+        assertEquals(before, cluster.state());
         final int restarted = (members.leader() + 1) % MEMBERS;
         members.restart(restarted);
         members.awaitEqualStates();
         repeat();
-        assertEquals(before, state());
-        assertServes(6);
+        assertEquals(before, cluster.state());
+        cluster.assertServes(6);
     }
 
     private void repeat() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
-            for (final RecordingRelay.Heard heard : relay.heard()) {
+            for (final RecordingRelay.Heard heard : cluster.heard()) {
                 socket.send(new DatagramPacket(heard.bytes(), heard.bytes().length, new InetSocketAddress("127.0.0.1", heard.port())));
             }
         }
@@ -294,7 +251,7 @@ final class StrangersTest {
             final List<byte[]> messages = messages(distance);
             for (int to = 0; to < MEMBERS; to++) {
                 final long refusedBefore = refused(to);
-                try (ExclusivePublication publication = publicationTo(port(members.endpoint(to)) + distance, streamOf(to, distance))) {
+                try (ExclusivePublication publication = publicationTo(cluster.port(to) + distance, streamOf(to, distance))) {
                     for (final byte[] message : messages) {
                         say(publication, new UnsafeBuffer(message), message.length);
                     }
@@ -351,15 +308,22 @@ final class StrangersTest {
 
     @Test
     void shouldLetClientsInBesideStrangersThatConnectEndlessly() throws InterruptedException {
-        assertServes(0);
-        final int leader = members.leader();
+        cluster.assertServes(0);
+        final int leader = WITHOUT_GATE;
+        Members.await(() -> {
+            final MemberControl control = members.engine(members.leader()).control();
+            final CompletableFuture<Integer> asked = new CompletableFuture<>();
+            control.submit(() -> asked.complete(control.handOver(leader)));
+            asked.join();
+            return members.engine(leader).isLeader();
+        });
         final Endless endless = new Endless(leader);
         endless.start();
         try {
             // From here on all places are taken, and one gives way to the next.
             Members.await(() -> members.counter(leader, EngineCounter.CLIENT_CONNECTIONS_REFUSED) > 0);
             for (int i = 1; i < 6; i++) {
-                assertServes(i);
+                cluster.assertServes(i);
             }
         } finally {
             endless.isOver = true;

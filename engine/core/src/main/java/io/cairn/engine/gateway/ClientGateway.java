@@ -74,6 +74,7 @@ public final class ClientGateway implements RequestSource {
     private final ClientMessage message = new ClientMessage();
     private final Int2ObjectHashMap<ServedClient> bySession = new Int2ObjectHashMap<>();
     private final List<ServedClient> clients = new ArrayList<>();
+    private final SpentStreams spent = new SpentStreams();
     private final Queue<AdminExchange> answered = new ConcurrentLinkedQueue<>();
     private final ControlledFragmentHandler handler;
     private final ControlledFragmentAssembler assembler;
@@ -118,7 +119,11 @@ public final class ClientGateway implements RequestSource {
     @Override
     public int doWork(final Sink to) {
         final int images = isOnline() ? subscription.imageCount() : 0;
-        if (images == 0 && clients.isEmpty() && !stopping) {
+        final long datagramsRefused = source.gate().refusedCount();
+        if (datagramsRefused != counts.datagramsRefused.get()) {
+            counts.datagramsRefused.set(datagramsRefused);
+        }
+        if (images == 0 && clients.isEmpty() && spent.isEmpty() && !stopping) {
             return 0;
         }
         sink = to;
@@ -130,6 +135,7 @@ public final class ClientGateway implements RequestSource {
             work += poll(subscription.imageAtIndex(at < images ? at : at - images));
         }
         work += takeAnswers();
+        spent.doWork(nowNs);
         for (int i = clients.size() - 1; i >= 0; i--) {
             final ServedClient client = clients.get(i);
             work += workFor(client, to);
@@ -191,8 +197,9 @@ public final class ClientGateway implements RequestSource {
     private void dismissAll() {
         for (final ServedClient client : clients) {
             client.leave();
-            client.release();
+            client.release(spent, nowNs);
         }
+        spent.clear();
         clients.clear();
         bySession.clear();
         counts.remoteClients.set(0);
@@ -229,7 +236,7 @@ public final class ClientGateway implements RequestSource {
 
     private void forget(final int at) {
         final ServedClient client = clients.get(at);
-        client.release();
+        client.release(spent, nowNs);
         clients.remove(at);
         counts.remoteClients.set(clients.size());
         if (bySession.get(client.image().sessionId()) == client) {
@@ -273,11 +280,7 @@ public final class ClientGateway implements RequestSource {
             case ClientMessage.REQUESTS -> {
                 return onRequests(client, position);
             }
-            case ClientMessage.ANSWER -> {
-                if (!client.proves(message, nowNs)) {
-                    onRefused();
-                }
-            }
+            case ClientMessage.ANSWER -> onAnswer(client);
             case ClientMessage.ADMIN -> onAdmin(client);
             case ClientMessage.CLOSED -> client.leave();
             default -> client.onHeard(nowNs);
@@ -290,8 +293,8 @@ public final class ClientGateway implements RequestSource {
         if (known != null && known.connectionId() == message.connectionId) {
             return;
         }
-        if (known != null || message.body.capacity() > Authenticator.MESSAGE_BYTES_MAX || !isResponsePossible() || !hasPlace() ||
-            clients.size() >= settings.connectionsMax() + Strangers.PLACES) {
+        if (known != null || spent.contains(polled) || message.body.capacity() > Authenticator.MESSAGE_BYTES_MAX || !isResponsePossible() ||
+            !hasPlace() || clients.size() >= settings.connectionsMax() + Strangers.PLACES) {
             onRefused();
             return;
         }
@@ -313,7 +316,24 @@ public final class ClientGateway implements RequestSource {
             client.close(CloseReason.FULL,
                 "member " + settings.memberId() + " has no room for one more client: " + (roomBytes >> MIB_SHIFT) + " MiB are free in " +
                     directory.getParent() + "; close one, or make that larger", nowNs);
-        } else if (clients.size() > settings.connectionsMax()) {
+        } else if (settings.authenticator() == null) {
+            refuseBeyondLimit(client, clients.size());
+        }
+    }
+
+    /** Strangers have places of their own: a client counts from its proof on. */
+    private void onAnswer(final ServedClient client) {
+        final boolean wasStranger = client.isStranger();
+        if (!client.proves(message, nowNs)) {
+            onRefused();
+        } else if (wasStranger && !client.isStranger()) {
+            source.gate().onClientProven(polled.sessionId());
+            refuseBeyondLimit(client, clients.size() - Strangers.count(clients, null));
+        }
+    }
+
+    private void refuseBeyondLimit(final ServedClient client, final int count) {
+        if (count > settings.connectionsMax()) {
             onRefused();
             client.close(CloseReason.FULL,
                 "member " + settings.memberId() + " serves " + settings.connectionsMax() + " clients already: close one, or raise clients.max",

@@ -215,12 +215,12 @@ final class ServedClient implements ControlledMessageHandler {
     }
 
     boolean isAuthenticated() {
-        return state.compareTo(State.ADMITTED) >= 0 && state != State.GONE;
+        return !isStranger() && state != State.GONE;
     }
 
     /** It has not proven who it is yet. */
     boolean isStranger() {
-        return state.compareTo(State.ADMITTED) < 0;
+        return settings.authenticator() == null ? state == State.ANSWERING_WAY : !isProven;
     }
 
     boolean isServed() {
@@ -657,7 +657,7 @@ final class ServedClient implements ControlledMessageHandler {
         state = State.GONE;
     }
 
-    void release() {
+    void release(final SpentStreams spent, final long nowNs) {
         if (registering != null) {
             registering.whenComplete((registered, failure) -> {
                 if (registered != null) {
@@ -665,7 +665,11 @@ final class ServedClient implements ControlledMessageHandler {
                 }
             });
         }
-        CloseHelper.close(publication);
+        if (isStranger()) {
+            spent.add(image, publication, nowNs);
+        } else {
+            CloseHelper.close(publication);
+        }
         if (registrationId != Aeron.NULL_VALUE && !aeron.isClosed()) {
             aeron.asyncRemovePublication(registrationId);
         }

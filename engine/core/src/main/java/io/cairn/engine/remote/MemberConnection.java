@@ -139,7 +139,7 @@ final class MemberConnection {
         explanation = silence();
         try {
             subscriptionId = aeron.asyncAddSubscription(responseChannel(place), responseStream);
-            publicationId = aeron.asyncAddExclusivePublication(requestChannel(place), requestStream());
+            publicationId = aeron.asyncAddExclusivePublication(TransportChannels.withDrawnSession(requestChannel(place)), requestStream());
             return true;
         } catch (final AeronException | IOException | IllegalArgumentException ex) {
             fail("member " + target + " cannot be reached: " + ex.getMessage());

@@ -10,6 +10,7 @@ import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.connection.ClientCodec;
 import io.cairn.engine.connection.CloseReason;
 import io.cairn.engine.embedded.ClientLink;
+import io.cairn.engine.gate.Gate;
 import io.cairn.engine.transport.AeronNetwork;
 import io.cairn.engine.transport.TransportChannels;
 import io.cairn.engine.versions.Version;
@@ -67,7 +68,7 @@ public final class RemoteAgent implements Agent {
         this.errorHandler = errorHandler;
         this.clock = clock;
         view = new ClusterView(settings);
-        network = AeronNetwork.open(driverMode, IdleKind.BACKOFF, driverDirectory, errorHandler);
+        network = AeronNetwork.open(driverMode, IdleKind.BACKOFF, driverDirectory, Gate.ofClient(settings.authenticator()), errorHandler);
         aeron = network.current();
     }
 

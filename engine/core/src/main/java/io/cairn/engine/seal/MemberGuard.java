@@ -112,6 +112,11 @@ public final class MemberGuard {
         }
     }
 
+    /** @return whether members that prove nothing are not heard. */
+    public boolean isRequired() {
+        return isRequired;
+    }
+
     /** @return the stream of short messages; owned by the Sequencer's thread. */
     public SealedStream control() {
         return control;

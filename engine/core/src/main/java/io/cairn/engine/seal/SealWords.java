@@ -11,6 +11,8 @@ final class SealWords {
     static final long ASK = word(16, 4);
     /** The answer. */
     static final long ANSWER = word(16, 5);
+    /** What follows the request for a stream. */
+    static final long PASS = word(24, 6);
 
     private static final int SCHEMA = 200;
     private static final int VERSION = 1;

@@ -132,6 +132,8 @@ public enum EngineCounter {
     CLIENT_CONNECTIONS_REFUSED(1132, Kind.COUNTER, Unit.NONE, "Connections of clients refused, or ended because they did not keep to the rules."),
     /** Messages in the name of members that none of them sent, or not now. */
     MEMBER_MESSAGES_REFUSED(1133, Kind.COUNTER, Unit.NONE, "Messages dropped because no member proved to have sent them."),
+    /** What was kept from the media driver. */
+    DATAGRAMS_REFUSED(1134, Kind.COUNTER, Unit.NONE, "Datagrams of strangers dropped: no place for their stream, malformed, or of another's stream."),
 
     /** Size of the log on disk. */
     LOG_DISK(1080, Kind.GAUGE, Unit.BYTES, "Size of the log on disk, prepared segments included."),

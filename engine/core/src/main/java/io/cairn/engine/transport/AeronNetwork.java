@@ -7,10 +7,13 @@ import io.aeron.Subscription;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.aeron.exceptions.AeronException;
+import io.cairn.engine.bootstrap.Endpoints;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
+import io.cairn.engine.gate.Gate;
 import io.cairn.engine.seal.MemberGuard;
+import io.cairn.engine.seal.StreamPass;
 import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
 import org.agrona.concurrent.AgentInvoker;
@@ -75,8 +78,11 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private final Supplier<Path> place;
     private final ErrorHandler errorHandler;
     private final NanoClock clock;
+    private final Gate gate;
     /** Null where the driver has threads. */
     private final SocketWatch watch;
+    /** The first of a member's ports, known before any is opened; the driver's conductor reads it. */
+    private volatile int basePort;
     private Path directory;
     /** Always there while the driver is whole. */
     private File sign;
@@ -100,11 +106,18 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
      * @param mode         who runs the driver.
      * @param idle         what the threads of an embedded driver do when there is nothing to do.
      * @param place        the driver's directory, asked for whenever an embedded one is started; what is in it goes.
+     * @param gate         before an embedded driver.
      * @param errorHandler told of what goes wrong in the driver and the client.
      * @param clock        monotonic.
      */
     AeronNetwork(
-        final DriverMode mode, final IdleKind idle, final Supplier<Path> place, final ErrorHandler errorHandler, final NanoClock clock) {
+        final DriverMode mode,
+        final IdleKind idle,
+        final Supplier<Path> place,
+        final Gate gate,
+        final ErrorHandler errorHandler,
+        final NanoClock clock) {
+        this.gate = gate;
         this.mode = mode;
         this.idle = idle;
         this.place = place;
@@ -118,26 +131,14 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
      *
      * @param mode         who runs it.
      * @param idle         what the threads of an embedded driver do when there is nothing to do.
-     * @param directory    of the driver; made anew for an embedded one.
-     * @param errorHandler told of what goes wrong in the driver and the client.
-     * @return the network.
-     */
-    public static AeronNetwork open(final DriverMode mode, final IdleKind idle, final Path directory, final ErrorHandler errorHandler) {
-        return open(mode, idle, () -> directory, errorHandler);
-    }
-
-    /**
-     * Start or find the driver, and connect.
-     *
-     * @param mode         who runs it.
-     * @param idle         what the threads of an embedded driver do when there is nothing to do.
      * @param place        the driver's directory, asked for whenever an embedded one is started; what is in it goes.
+     * @param gate         before an embedded driver.
      * @param errorHandler told of what goes wrong in the driver and the client.
      * @return the network.
      */
     public static AeronNetwork open(
-        final DriverMode mode, final IdleKind idle, final Supplier<Path> place, final ErrorHandler errorHandler) {
-        final AeronNetwork network = new AeronNetwork(mode, idle, place, errorHandler, SystemNanoClock.INSTANCE);
+        final DriverMode mode, final IdleKind idle, final Supplier<Path> place, final Gate gate, final ErrorHandler errorHandler) {
+        final AeronNetwork network = new AeronNetwork(mode, idle, place, gate, errorHandler, SystemNanoClock.INSTANCE);
         network.build();
         return network;
     }
@@ -178,6 +179,11 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private void onError(final Throwable error) {
         complaint = error;
         errorHandler.onError(error);
+    }
+
+    @Override
+    public Gate gate() {
+        return gate;
     }
 
     @Override
@@ -397,8 +403,13 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
             .warnIfDirectoryExists(false)
             .dirDeleteOnStart(true)
             .dirDeleteOnShutdown(true);
-        if (watch != null) {
-            context.receiveChannelEndpointSupplier(watch);
+        final File room = directory.toFile();
+        context.receiveChannelEndpointSupplier((channel, dispatcher, status, ofDriver) -> new ReceivingSocket(
+            channel, dispatcher, status, ofDriver, watch,
+            gate.open(TransportChannels.purposeOf(channel.remoteData().getPort() - basePort), room::getUsableSpace)));
+        if (gate.hasPasses()) {
+            final StreamPass pass = gate.newPass();
+            context.sendChannelEndpointSupplier((channel, status, ofDriver) -> new SendingSocket(channel, status, ofDriver, pass));
         }
         AllocatedLogs.install(context);
         return MediaDriver.launch(context);
@@ -426,6 +437,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         final MemberGuard guard) {
         final TransportChannels channels = new TransportChannels(addresses, ipc, CONTROL_TERM_LENGTH, logTermLength, mtuLength);
         channels.endpoint(selfId, selfEndpoint);
+        basePort = selfEndpoint == null ? 0 : Endpoints.port(selfEndpoint);
         return new AeronTransport(this, new MessageCodec(0), selfId, channels, guard);
     }
 

@@ -3,6 +3,7 @@ package io.cairn.engine.transport;
 import io.aeron.Aeron;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
+import io.cairn.engine.gate.Gate;
 
 /**
  * The client of a media driver that links are made with: another one, after none for a while, where the driver or the client came to its end. Whoever
@@ -30,6 +31,9 @@ public interface AeronSource {
      * @return amount of work done.
      */
     int invoke(int driverTurns);
+
+    /** @return what judges who gets a stream here, and is to be told who has proven itself. */
+    Gate gate();
 
     /** @return how that thread waits so that messages wake it; null where nobody but it looks for them. */
     default Sleeper sleeper() {

@@ -338,6 +338,9 @@ public final class AeronTransport implements Transport {
         if (!guard.isGood(stream, buffer, offset, length, image, position, nowNs)) {
             return ControlledFragmentHandler.Action.CONTINUE;
         }
+        if (stream == guard.control()) {
+            source.gate().onMemberProven(header.sessionId());
+        }
         final ControlledFragmentHandler.Action action =
             onFragment(buffer, offset + SealedStream.SEAL_LENGTH, length - SealedStream.SEAL_LENGTH, header);
         if (action == ControlledFragmentHandler.Action.ABORT) {

@@ -62,7 +62,7 @@ final class PeerLink implements AutoCloseable {
         }
         try {
             if (registrationId == NOT_REQUESTED) {
-                registrationId = aeron.asyncAddExclusivePublication(channel, streamId);
+                registrationId = aeron.asyncAddExclusivePublication(TransportChannels.withDrawnSession(channel), streamId);
                 return 1;
             }
             publication = aeron.getExclusivePublication(registrationId);

@@ -1,17 +1,12 @@
 package io.cairn.engine.transport;
 
-import io.aeron.driver.DataPacketDispatcher;
-import io.aeron.driver.MediaDriver;
-import io.aeron.driver.ReceiveChannelEndpointSupplier;
-import io.aeron.driver.media.ReceiveChannelEndpoint;
-import io.aeron.driver.media.UdpChannel;
 import org.agrona.CloseHelper;
 import org.agrona.LangUtil;
-import org.agrona.concurrent.status.AtomicCounter;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedChannelException;
+import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +17,7 @@ import java.util.function.Consumer;
  * is there at once when something does. The driver reads the sockets itself, and never waits at them: each is known to a selector of its own and to
  * this one. Owner: the thread that invokes the driver; any other may wake it.
  */
-final class SocketWatch implements Sleeper, ReceiveChannelEndpointSupplier, AutoCloseable {
+final class SocketWatch implements Sleeper, AutoCloseable {
     private static final Consumer<SelectionKey> LOOK = key -> { };
 
     private final Selector selector;
@@ -35,10 +30,12 @@ final class SocketWatch implements Sleeper, ReceiveChannelEndpointSupplier, Auto
         }
     }
 
-    @Override
-    public ReceiveChannelEndpoint newInstance(
-        final UdpChannel channel, final DataPacketDispatcher dispatcher, final AtomicCounter status, final MediaDriver.Context context) {
-        return new WatchedEndpoint(channel, dispatcher, status, context);
+    void add(final DatagramChannel socket) {
+        try {
+            socket.register(selector, SelectionKey.OP_READ);
+        } catch (final ClosedChannelException ex) {
+            LangUtil.rethrowUnchecked(ex);
+        }
     }
 
     @Override
@@ -55,7 +52,8 @@ final class SocketWatch implements Sleeper, ReceiveChannelEndpointSupplier, Auto
         selector.wakeup();
     }
 
-    private void forget() {
+    /** The place of a socket is free once every selector has let go of it. */
+    void forgetClosed() {
         try {
             if (selector.isOpen()) {
                 selector.selectNow(LOOK);
@@ -68,29 +66,5 @@ final class SocketWatch implements Sleeper, ReceiveChannelEndpointSupplier, Auto
     @Override
     public void close() {
         CloseHelper.close(selector);
-    }
-
-    private final class WatchedEndpoint extends ReceiveChannelEndpoint {
-        WatchedEndpoint(
-            final UdpChannel channel, final DataPacketDispatcher dispatcher, final AtomicCounter status, final MediaDriver.Context context) {
-            super(channel, dispatcher, status, context);
-        }
-
-        @Override
-        public void openChannel() {
-            super.openChannel();
-            try {
-                receiveDatagramChannel().register(selector, SelectionKey.OP_READ);
-            } catch (final ClosedChannelException ex) {
-                LangUtil.rethrowUnchecked(ex);
-            }
-        }
-
-        /** The place of a socket is free once every selector has let go of it. */
-        @Override
-        public void close() {
-            super.close();
-            forget();
-        }
     }
 }

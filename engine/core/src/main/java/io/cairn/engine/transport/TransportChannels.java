@@ -1,13 +1,17 @@
 package io.cairn.engine.transport;
 
+import io.aeron.ChannelUri;
 import io.aeron.ChannelUriStringBuilder;
+import io.aeron.CommonContext;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.cairn.engine.bootstrap.Endpoints;
+import io.cairn.engine.gate.Gate;
 import io.cairn.engine.raft.Membership;
 import org.agrona.BitUtil;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.net.InetAddress;
+import java.security.SecureRandom;
 
 /**
  * Where each member is to be found: the channels and streams of Aeron. A member has ten UDP ports from its base port on; between members inside one
@@ -43,6 +47,7 @@ public final class TransportChannels {
     private static final int STREAM_BASE = 2_000;
     private static final int STREAMS = 10;
     private static final int DATAGRAMS_MIN = 8;
+    private static final SecureRandom SESSIONS = new SecureRandom();
 
     private final String[] endpoints = new String[Membership.MEMBERS_MAX];
     private final String[] hosts = new String[Membership.MEMBERS_MAX];
@@ -157,6 +162,21 @@ public final class TransportChannels {
      */
     public static int clientStream(final int id) {
         return STREAM_BASE + STREAMS * id;
+    }
+
+    /** @param distance of a port from the member's first one. */
+    static Gate.Port purposeOf(final int distance) {
+        return distance == CLIENTS_PORT ? Gate.Port.CLIENTS : distance == CONTROL_PORT ? Gate.Port.CONTROL : Gate.Port.BULK;
+    }
+
+    /**
+     * A driver counts its sessions up, so whoever has seen one could ask for the next ones before their owner does.
+     *
+     * @param channel of a publication.
+     * @return the same, over the network with a session that nobody can foresee.
+     */
+    public static String withDrawnSession(final String channel) {
+        return channel.startsWith(CommonContext.IPC_CHANNEL) ? channel : ChannelUri.addSessionId(channel, SESSIONS.nextInt());
     }
 
     String controlOf(final int id) {

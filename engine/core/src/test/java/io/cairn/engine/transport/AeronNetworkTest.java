@@ -6,6 +6,7 @@ import io.aeron.driver.ThreadingMode;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
+import io.cairn.engine.gate.Gate;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
@@ -57,7 +58,7 @@ final class AeronNetworkTest {
     }
 
     private Aeron launch(final DriverMode mode, final Supplier<Path> place) {
-        network = new AeronNetwork(mode, IdleKind.BACKOFF, place, errors::add, () -> nowNs);
+        network = new AeronNetwork(mode, IdleKind.BACKOFF, place, Gate.ofClient(null), errors::add, () -> nowNs);
         network.build();
         return network.current();
     }

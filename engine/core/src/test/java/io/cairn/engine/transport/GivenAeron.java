@@ -3,6 +3,7 @@ package io.cairn.engine.transport;
 import io.aeron.Aeron;
 import io.aeron.Subscription;
 import io.aeron.driver.MediaDriver;
+import io.cairn.engine.gate.Gate;
 
 /**
  * A client that a test made, of a driver without threads; neither is ever built anew.
@@ -11,6 +12,13 @@ import io.aeron.driver.MediaDriver;
  * @param driver  run by them as well.
  */
 record GivenAeron(Aeron current, MediaDriver driver) implements AeronSource {
+    private static final Gate NONE = Gate.ofClient(null);
+
+    @Override
+    public Gate gate() {
+        return NONE;
+    }
+
     @Override
     public Subscription subscribe(final String channel, final int streamId) {
         return current.addSubscription(channel, streamId);

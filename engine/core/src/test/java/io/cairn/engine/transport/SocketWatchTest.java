@@ -4,6 +4,7 @@ import io.aeron.Subscription;
 import io.cairn.engine.Members;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
+import io.cairn.engine.gate.Gate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,7 @@ final class SocketWatchTest {
 
     @BeforeEach
     void launch() {
-        network = AeronNetwork.open(DriverMode.INVOKER, IdleKind.PARK, dir.resolve("aeron"), error -> { });
+        network = AeronNetwork.open(DriverMode.INVOKER, IdleKind.PARK, () -> dir.resolve("aeron"), Gate.ofClient(null), error -> { });
     }
 
     @AfterEach
@@ -75,7 +76,8 @@ final class SocketWatchTest {
 
     @Test
     void shouldLeaveWaitingToADriverThatHasThreads() {
-        try (AeronNetwork shared = AeronNetwork.open(DriverMode.SHARED, IdleKind.PARK, dir.resolve("shared"), error -> { })) {
+        try (AeronNetwork shared = AeronNetwork.open(
+            DriverMode.SHARED, IdleKind.PARK, () -> dir.resolve("shared"), Gate.ofClient(null), error -> { })) {
             assertNull(shared.sleeper());
         }
     }

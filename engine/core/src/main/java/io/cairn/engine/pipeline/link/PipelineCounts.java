@@ -24,6 +24,8 @@ public final class PipelineCounts {
     public final Position damagedMessages = new Position(0);
     /** Sequencer: messages dropped because nobody proved to have sent them as a member. */
     public final Position memberMessagesRefused = new Position(0);
+    /** Datagrams that the gate kept from the media driver. */
+    public final Position datagramsRefused = new Position(0);
     /** Sequencer: clients of other processes that are connected. */
     public final Position remoteClients = new Position(0);
     /** Sequencer: messages of clients dropped: damaged, of another schema or cluster, or of nobody who is connected. */
