@@ -19,6 +19,7 @@
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <h2.version>2.4.240</h2.version>
     <jraft.version>1.4.1</jraft.version>
+    <scala.version>2.13.18</scala.version>
   </properties>
 
   <!-- Where peers bring different versions of the same library: the one that Cairn runs with, else the newest. -->
@@ -30,11 +31,6 @@
         <version>${chronicle-bytes.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.github.jnr</groupId>
-        <artifactId>jnr-ffi</artifactId>
-        <version>2.2.18</version>
-      </dependency>
-      <dependency>
         <groupId>org.ow2.asm</groupId>
         <artifactId>asm</artifactId>
         <version>9.7.1</version>
@@ -43,6 +39,16 @@
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
         <version>2.0.17</version>
+      </dependency>
+      <dependency>
+        <groupId>org.scala-lang</groupId>
+        <artifactId>scala-library</artifactId>
+        <version>${scala.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.scala-lang</groupId>
+        <artifactId>scala-reflect</artifactId>
+        <version>${scala.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -122,6 +128,12 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams-test-utils</artifactId>
       <version>${kafka.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka_2.13</artifactId>
+      <version>${kafka.version}</version>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.lmdbjava</groupId>

@@ -6,6 +6,7 @@ import io.cairn.bench.peers.cluster.ClusterSuite;
 import io.cairn.bench.peers.kv.KvSuite;
 import io.cairn.bench.peers.log.LogSuite;
 import io.cairn.bench.peers.streams.StreamsSuite;
+import io.cairn.bench.peers.streams.TopologySuite;
 import picocli.CommandLine;
 
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.List;
  * The suites of {@code cairn-bench peers} by name, and who of their peers is measured.
  */
 final class PeerSuites {
-    private static final List<Suite> SUITES = List.of(new LogSuite(), new KvSuite(), new ClusterSuite(), new StreamsSuite());
+    private static final List<Suite> SUITES = List.of(new LogSuite(), new KvSuite(), new ClusterSuite(), new StreamsSuite(), new TopologySuite());
 
     private PeerSuites() {
     }

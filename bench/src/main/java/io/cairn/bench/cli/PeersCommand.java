@@ -1,13 +1,13 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.peers.Comparison;
+import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.PeersRun;
 import io.cairn.bench.peers.SnapshotPause;
 import io.cairn.bench.peers.Suite;
 import io.cairn.bench.report.Document;
-import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
@@ -37,7 +37,8 @@ import java.util.concurrent.TimeUnit;
         "What you might pick instead of Cairn, each in its best documented setting, beside Cairn: in turns, with the same client, sizes, "
             + "durability and durations for all. The report says what is slower than a peer as plainly as what is faster.",
         "Suites: log (appending records), kv (embedded key-value stores), cluster (replicated commands), "
-            + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'); a few minutes each."
+            + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
+            + "topology (an application of Kafka Streams on a broker that is started for it); a few minutes each."
     })
 final class PeersCommand implements Callable<Integer> {
     static final String STREAMS = "streams";
@@ -49,7 +50,7 @@ final class PeersCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--suite", paramLabel = "NAME", description = "log, kv, cluster or streams (default: kv).")
+    @Option(names = "--suite", paramLabel = "NAME", description = "log, kv, cluster, streams or topology (default: kv).")
     private String suiteName;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",",
@@ -186,13 +187,7 @@ final class PeersCommand implements Callable<Integer> {
         final PeersRun run, final Comparison comparison, final List<Result> medians, final DataDirectory directory) {
         final List<String> findings = new ArrayList<>(comparison.table());
         findings.addAll(SnapshotPause.findings(medians));
-        run.facts().forEach((peer, facts) -> {
-            final Long disk = facts.get("diskBytes");
-            final Long memory = facts.get("memoryBytes");
-            if (disk != null && memory != null) {
-                findings.add(peer + " after the load: " + Figures.bytes(disk) + " on disk, " + Figures.bytes(memory) + " in memory");
-            }
-        });
+        run.facts().forEach((peer, facts) -> findings.addAll(Footprint.findings(peer, facts)));
         run.passedOver().forEach((peer, reason) -> findings.add(peer + " was passed over: " + reason));
         if (directory.isInMemory()) {
             findings.add("the data directory is in memory: forcing reaches no disk, and the forced series mean nothing here");

@@ -58,8 +58,9 @@ public final class Comparison {
             this.peer = peer;
             isRate = !cairn.median().containsKey("p50") || !peer.median().containsKey("p50");
             final boolean isPause = SnapshotPause.isIn(cairn.sample());
-            figure = isRate ? Summary.RATE : isPause ? "max" : "p50";
-            tail = isPause ? "p99.9" : "p99";
+            final boolean isSustained = SustainedLoad.isIn(cairn.sample());
+            figure = isRate || isSustained ? Summary.RATE : isPause ? "max" : "p50";
+            tail = isSustained ? "max" : isPause ? "p99.9" : "p99";
         }
 
         /** How much slower Cairn is; below 1 where it is faster. */
@@ -71,6 +72,10 @@ public final class Comparison {
 
         double slower() {
             return slower(figure);
+        }
+
+        String tailName() {
+            return "max".equals(tail) ? "longest" : tail.substring(1) + " %";
         }
 
         boolean isSlowerInTail() {
@@ -182,7 +187,7 @@ public final class Comparison {
         for (final Line line : section) {
             final String names = "  %-" + seriesWidth + "s  %-" + peerWidth + "s  ";
             final String text = String.format(Locale.ROOT, names, series(line.cairn.sample()), versus(line))
-                + column(line, line.figure) + (line.isRate ? "" : "  " + line.tail.substring(1) + " %: " + column(line, line.tail))
+                + column(line, line.figure) + (line.isRate ? "" : "  " + line.tailName() + ": " + column(line, line.tail))
                 + (line.isOverlapping() ? "  runs overlap" : "");
             table.add(text.stripTrailing());
         }

@@ -1,5 +1,7 @@
 package io.cairn.bench.peers;
 
+import io.cairn.bench.report.Figures;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -7,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,6 +40,35 @@ public final class Footprint {
     public static void note(final Turn turn, final long memoryBytesBefore) {
         turn.note("diskBytes", diskBytes(turn.directory()));
         turn.note("memoryBytes", Math.max(0, memoryBytes() - memoryBytesBefore));
+    }
+
+    /**
+     * The same when the store has been written for a long while.
+     *
+     * @param turn              takes the notes.
+     * @param memoryBytesBefore what {@link #memoryBytes} said.
+     */
+    public static void noteSustained(final Turn turn, final long memoryBytesBefore) {
+        turn.note("sustainedDiskBytes", diskBytes(turn.directory()));
+        turn.note("sustainedMemoryBytes", Math.max(0, memoryBytes() - memoryBytesBefore));
+    }
+
+    /**
+     * What was noted, in words.
+     *
+     * @param peer  its name.
+     * @param facts its notes.
+     * @return a line for each moment.
+     */
+    public static List<String> findings(final String peer, final Map<String, Long> facts) {
+        return Stream.concat(
+            finding(peer + " after the load", facts.get("diskBytes"), facts.get("memoryBytes")),
+            finding(peer + " after sustained puts", facts.get("sustainedDiskBytes"), facts.get("sustainedMemoryBytes"))).toList();
+    }
+
+    private static Stream<String> finding(final String when, final Long disk, final Long memory) {
+        return disk == null || memory == null ? Stream.empty() :
+            Stream.of(when + ": " + Figures.bytes(disk) + " on disk, " + Figures.bytes(memory) + " in memory");
     }
 
     /**

@@ -1,27 +1,32 @@
 package io.cairn.bench.peers.streams;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.StreamsMetrics;
+import org.apache.kafka.streams.processor.CommitCallback;
 import org.apache.kafka.streams.processor.StateRestoreCallback;
 import org.apache.kafka.streams.processor.StateStore;
 import org.apache.kafka.streams.processor.StateStoreContext;
 import org.apache.kafka.streams.processor.TaskId;
 import org.apache.kafka.streams.processor.api.MockProcessorContext;
+import org.apache.kafka.streams.processor.api.RecordMetadata;
 import org.apache.kafka.streams.processor.internals.RecordBatchingStateRestoreCallback;
 
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 
 /**
  * The surroundings of a task, for a single store and without a broker. What the store registers to be restored with is kept.
  */
-final class StoreTask {
-    private final StateStoreContext context;
+final class StoreTask implements StateStoreContext {
+    private final MockProcessorContext<?, ?> context;
     private StateRestoreCallback restore;
 
     StoreTask(final Path directory, final boolean isTransactional) {
@@ -30,24 +35,17 @@ final class StoreTask {
         properties.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, "127.0.0.1:1");
         properties.put(StreamsConfig.STATE_DIR_CONFIG, directory.toString());
         properties.put(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, Boolean.toString(isTransactional));
-        final StateStoreContext mocked = new MockProcessorContext<>(properties, new TaskId(0, 0), directory.toFile()).getStateStoreContext();
-        context = (StateStoreContext) Proxy.newProxyInstance(
-            StoreTask.class.getClassLoader(), new Class<?>[] {StateStoreContext.class}, (proxy, method, arguments) -> {
-                if ("register".equals(method.getName())) {
-                    restore = (StateRestoreCallback) arguments[1];
-                    return null;
-                }
-                try {
-                    return method.invoke(mocked, arguments);
-                } catch (final InvocationTargetException ex) {
-                    throw ex.getCause();
-                }
-            });
+        context = new MockProcessorContext<>(properties, new TaskId(0, 0), directory.toFile());
     }
 
     <S extends StateStore> S open(final S store) {
-        store.init(context, store);
+        store.init(this, store);
         return store;
+    }
+
+    /** A record of the input is processed from now on: a store notes its position with each put. */
+    void input(final long offset) {
+        context.setRecordMetadata("input", 0, offset);
     }
 
     /** A batch of the changelog, as a consumer would hand it over. */
@@ -57,5 +55,60 @@ final class StoreTask {
             records.add(new ConsumerRecord<>("changelog", 0, lastOffset - batch.size() + records.size(), entry.key, entry.value));
         }
         ((RecordBatchingStateRestoreCallback) restore).restoreBatch(records);
+    }
+
+    @Override
+    public void register(final StateStore store, final StateRestoreCallback callback) {
+        restore = callback;
+    }
+
+    @Override
+    public void register(final StateStore store, final StateRestoreCallback callback, final CommitCallback onCommit) {
+        restore = callback;
+    }
+
+    @Override
+    public String applicationId() {
+        return context.applicationId();
+    }
+
+    @Override
+    public TaskId taskId() {
+        return context.taskId();
+    }
+
+    @Override
+    public Optional<RecordMetadata> recordMetadata() {
+        return context.recordMetadata();
+    }
+
+    @Override
+    public Serde<?> keySerde() {
+        return context.keySerde();
+    }
+
+    @Override
+    public Serde<?> valueSerde() {
+        return context.valueSerde();
+    }
+
+    @Override
+    public File stateDir() {
+        return context.stateDir();
+    }
+
+    @Override
+    public StreamsMetrics metrics() {
+        return context.metrics();
+    }
+
+    @Override
+    public Map<String, Object> appConfigs() {
+        return context.appConfigs();
+    }
+
+    @Override
+    public Map<String, Object> appConfigsWithPrefix(final String prefix) {
+        return context.appConfigsWithPrefix(prefix);
     }
 }

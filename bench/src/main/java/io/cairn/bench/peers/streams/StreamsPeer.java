@@ -8,6 +8,7 @@ import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.LibraryVersion;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
+import io.cairn.bench.peers.SustainedLoad;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
 import org.agrona.DirectBuffer;
@@ -24,6 +25,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -36,6 +38,11 @@ final class StreamsPeer implements Peer {
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long EXACTLY_ONCE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int SCAN_ROWS = 50;
+    /** Lengths of sustained phases, as multiples of the others: by default the long one has a commit, and the snapshot that follows it. */
+    private static final int LONG = 45;
+    private static final int SHORT = 5;
+    /** A task looks at the clock between batches of records. */
+    private static final int PUTS_PER_LOOK = 64;
 
     private final String name;
     private final PeersPlan plan;
@@ -48,6 +55,7 @@ final class StreamsPeer implements Peer {
     private long stamp;
     private long committedNs;
     private long intervalNs;
+    private long memoryBytesBefore;
 
     StreamsPeer(
         final String name, final PeersPlan plan, final Function<String, KeyValueBytesStoreSupplier> suppliers, final String configuration) {
@@ -83,7 +91,7 @@ final class StreamsPeer implements Peer {
         if (turn.isForced()) {
             return;
         }
-        final long before = isLoaded ? 0 : Footprint.memoryBytes();
+        memoryBytesBefore = Footprint.memoryBytes();
         open(turn, false);
         if (!isLoaded) {
             for (int number = 0; number < plan.keys(); number++) {
@@ -94,7 +102,7 @@ final class StreamsPeer implements Peer {
             store.commit(Map.of(CHANGELOG, stamp));
             store.close();
             open(turn, false);
-            Footprint.note(turn, before);
+            Footprint.note(turn, memoryBytesBefore);
         }
     }
 
@@ -102,6 +110,7 @@ final class StreamsPeer implements Peer {
         intervalNs = isTransactional ? EXACTLY_ONCE_INTERVAL_NS : INTERVAL_NS;
         task = new StoreTask(turn.directory(), isTransactional);
         store = task.open(suppliers.apply("store").get());
+        committedNs = System.nanoTime();
     }
 
     /** No store of Kafka Streams forces what it commits: the changelog has it. */
@@ -115,13 +124,31 @@ final class StreamsPeer implements Peer {
             results.add(turn.closed(session, "get", LoadOperation.GET, 1));
             results.add(turn.closed(session, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
             results.add(turn.throughput("restore", this::restore));
+            results.add(sustained(turn, "get", LoadOperation.GET, SHORT));
+            results.add(sustained(turn, "put", LoadOperation.PUT, LONG));
+            Footprint.noteSustained(turn, memoryBytesBefore);
             store.commit(Map.of(CHANGELOG, stamp));
             store.close();
             open(turn, true);
             results.add(turn.closed(session, "put, transactional", LoadOperation.PUT, 1));
             results.add(turn.open(session, "put, transactional", LoadOperation.PUT));
+            results.add(sustained(turn, "put, transactional", LoadOperation.PUT, 2 * SHORT));
         }
         return results;
+    }
+
+    /** Each key is drawn afresh from all of them. */
+    private Result sustained(final Turn turn, final String series, final int operation, final int phases) {
+        final long durationNs = turn.isWarmUp() ? plan.durationNs() : phases * plan.durationNs();
+        final SplittableRandom keys = new SplittableRandom(plan.seed());
+        System.gc();
+        final SustainedLoad load = new SustainedLoad();
+        do {
+            if (!run(operation, keys.nextInt(plan.keys()))) {
+                throw new IllegalStateException(series + ": an answer was wrong");
+            }
+        } while (load.onDone() < durationNs);
+        return load.result(series);
     }
 
     private boolean run(final int operation, final int number) {
@@ -152,8 +179,9 @@ final class StreamsPeer implements Peer {
     }
 
     private void put(final int number) {
-        store.put(key(number), copy(bytes.value(number, ++stamp)));
-        if (System.nanoTime() - committedNs >= intervalNs) {
+        task.input(++stamp);
+        store.put(key(number), copy(bytes.value(number, stamp)));
+        if (stamp % PUTS_PER_LOOK == 0 && System.nanoTime() - committedNs >= intervalNs) {
             store.commit(Map.of(CHANGELOG, stamp));
             committedNs = System.nanoTime();
         }

@@ -1,0 +1,93 @@
+package io.cairn.bench.peers.streams;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Uuid;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A broker of one node on the loopback, in a process that ends with this one at the latest.
+ */
+final class BrokerProcess {
+    private static final int START_MS = 90_000;
+
+    private final Path directory;
+    private final Thread hook = new Thread(this::kill, "broker-end");
+    private volatile Process process;
+    private String address;
+
+    BrokerProcess(final Path directory) {
+        this.directory = directory;
+        Runtime.getRuntime().addShutdownHook(hook);
+    }
+
+    /** Returns when the topic is there, with one partition. */
+    void start(final String topic) throws IOException, InterruptedException, ExecutionException {
+        final String settings = Files.writeString(Files.createDirectories(directory).resolve("server.properties"), settings()).toString();
+        run("kafka.tools.StorageTool", "format", "-t", Uuid.randomUuid().toString(), "-c", settings);
+        if (!process.waitFor(START_MS, TimeUnit.MILLISECONDS) || process.exitValue() != 0) {
+            throw new IOException("the broker's directory cannot be made: " + Files.readString(directory.resolve("output.txt")));
+        }
+        run("kafka.Kafka", settings);
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", address, "default.api.timeout.ms", START_MS))) {
+            admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
+        }
+    }
+
+    private String settings() throws IOException {
+        final InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        try (ServerSocket clients = new ServerSocket(0, 1, loopback); ServerSocket controller = new ServerSocket(0, 1, loopback)) {
+            address = "127.0.0.1:" + clients.getLocalPort();
+            return """
+                process.roles=broker,controller
+                node.id=1
+                listeners=PLAINTEXT://%1$s,CONTROLLER://127.0.0.1:%2$s
+                controller.quorum.voters=1@127.0.0.1:%2$s
+                controller.listener.names=CONTROLLER
+                log.dirs=log
+                log.cleaner.backoff.ms=86400000
+                offsets.topic.replication.factor=1
+                offsets.topic.num.partitions=1
+                group.initial.rebalance.delay.ms=0
+                """.formatted(address, controller.getLocalPort());
+        }
+    }
+
+    private void run(final String... program) throws IOException {
+        final List<String> classPath = new ArrayList<>();
+        for (final String entry : System.getProperty("java.class.path").split(":")) {
+            classPath.add(Path.of(entry).toAbsolutePath().toString());
+        }
+        final List<String> command = new ArrayList<>(List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx1g", "-Dslf4j.internal.verbosity=ERROR",
+            "-cp", String.join(":", classPath)));
+        command.addAll(List.of(program));
+        process = new ProcessBuilder(command).directory(directory.toFile())
+            .redirectErrorStream(true).redirectOutput(directory.resolve("output.txt").toFile()).start();
+    }
+
+    String address() {
+        return address;
+    }
+
+    private void kill() {
+        if (process != null) {
+            process.destroyForcibly().onExit().orTimeout(START_MS, TimeUnit.MILLISECONDS).join();
+        }
+    }
+
+    void stop() {
+        kill();
+        Runtime.getRuntime().removeShutdownHook(hook);
+    }
+}

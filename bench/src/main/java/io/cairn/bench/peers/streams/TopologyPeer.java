@@ -1,0 +1,187 @@
+package io.cairn.bench.peers.streams;
+
+import io.cairn.bench.load.KeyBytes;
+import io.cairn.bench.peers.LibraryVersion;
+import io.cairn.bench.peers.Peer;
+import io.cairn.bench.peers.SustainedLoad;
+import io.cairn.bench.peers.Turn;
+import io.cairn.bench.report.Result;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
+import org.apache.kafka.streams.kstream.Aggregator;
+import org.apache.kafka.streams.kstream.Consumed;
+import org.apache.kafka.streams.kstream.Materialized;
+import org.apache.kafka.streams.processor.StateRestoreListener;
+import org.apache.kafka.streams.state.DslStoreSuppliers;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * An application that counts the records of each key in an aggregate: it reads a topic that is full already, and then, without its state, restores
+ * that from the changelog. Everything but the kind of store is as Kafka Streams has it by default.
+ */
+final class TopologyPeer implements Peer {
+    private static final String TOPIC = "input";
+    private static final int PASSES = 2;
+    private static final int WARM_UP_KEYS = 300_000;
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    /** Waited for beyond that, for each key. */
+    private static final Duration PATIENCE_PER_KEY = Duration.ofNanos(400_000);
+
+    private final String name;
+    private final Class<? extends DslStoreSuppliers> suppliers;
+    private BrokerProcess broker;
+    private int keys;
+
+    TopologyPeer(final String name, final Class<? extends DslStoreSuppliers> suppliers) {
+        this.name = name;
+        this.suppliers = suppliers;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public String configuration() {
+        return StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG + "=" + suppliers.getSimpleName() + ", else the defaults of Kafka Streams "
+            + LibraryVersion.of(KafkaStreams.class);
+    }
+
+    @Override
+    public boolean isCairn() {
+        return "cairn".equals(name);
+    }
+
+    @Override
+    public void open(final Turn turn) throws Exception {
+        if (turn.isForced()) {
+            return;
+        }
+        keys = turn.isWarmUp() ? Math.min(WARM_UP_KEYS, turn.plan().keys()) : turn.plan().keys();
+        broker = new BrokerProcess(turn.directory().resolve("broker"));
+        broker.start(TOPIC);
+        final KeyBytes bytes = new KeyBytes(turn.plan().keyBytes(), turn.plan().valueBytes());
+        // One request at a time: a topic that is new may refuse the first.
+        final Map<String, Object> settings = Map.of("bootstrap.servers", broker.address(), "max.in.flight.requests.per.connection", 1);
+        try (Producer<byte[], byte[]> producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+            for (byte pass = 0; pass < PASSES; pass++) {
+                for (int number = 0; number < keys; number++) {
+                    producer.send(new ProducerRecord<>(TOPIC, bytes.key(number).byteArray().clone(), new byte[] {pass}));
+                }
+            }
+        }
+    }
+
+    @Override
+    public List<Result> measure(final Turn turn) throws Exception {
+        if (turn.isForced()) {
+            return List.of();
+        }
+        final Count count = new Count((long) PASSES * keys);
+        final Result aggregated = run(application(turn, count, "first"), count.result);
+        final Restore restore = new Restore();
+        final KafkaStreams blank = application(turn, count, "second");
+        blank.setGlobalStateRestoreListener(restore);
+        return List.of(aggregated, run(blank, restore.result));
+    }
+
+    private KafkaStreams application(final Turn turn, final Count count, final String directory) {
+        final StreamsBuilder builder = new StreamsBuilder();
+        builder.stream(TOPIC, Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
+            .groupByKey()
+            .aggregate(() -> new byte[turn.plan().valueBytes()], count, Materialized.with(Serdes.ByteArray(), Serdes.ByteArray()));
+        return new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
+            StreamsConfig.APPLICATION_ID_CONFIG, "bench",
+            StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, broker.address(),
+            StreamsConfig.STATE_DIR_CONFIG, turn.directory().resolve(directory).toString(),
+            StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, suppliers,
+            // The second takes the place of the first without waiting for its session to end.
+            "group.instance.id", "only")));
+    }
+
+    private Result run(final KafkaStreams application, final CompletableFuture<Result> result) throws Exception {
+        try {
+            application.setUncaughtExceptionHandler(failure -> {
+                result.completeExceptionally(failure);
+                return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
+            });
+            application.start();
+            return result.get(PATIENCE.plus(PATIENCE_PER_KEY.multipliedBy(keys)).toSeconds(), TimeUnit.SECONDS);
+        } finally {
+            application.close(PATIENCE);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (broker != null) {
+            broker.stop();
+            broker = null;
+        }
+    }
+
+    /** Each record says how many of its key came before, which the store must know too. Owned by the stream thread. */
+    private static final class Count implements Aggregator<byte[], byte[], byte[]> {
+        private final CompletableFuture<Result> result = new CompletableFuture<>();
+        private SustainedLoad load;
+        private long left;
+
+        Count(final long records) {
+            left = records;
+        }
+
+        @Override
+        public byte[] apply(final byte[] key, final byte[] value, final byte[] aggregate) {
+            if (aggregate[0] != value[0]) {
+                throw new IllegalStateException("the store has counted " + aggregate[0] + " records of a key that had " + value[0]);
+            }
+            if (load == null) {
+                load = new SustainedLoad();
+            }
+            load.onDone();
+            if (--left == 0) {
+                result.complete(load.result("aggregate"));
+            }
+            final byte[] next = aggregate.clone();
+            next[0]++;
+            return next;
+        }
+    }
+
+    /** Owned by the thread that restores. */
+    private static final class Restore implements StateRestoreListener {
+        private final CompletableFuture<Result> result = new CompletableFuture<>();
+        private long startNs;
+
+        @Override
+        public void onRestoreStart(final TopicPartition partition, final String store, final long fromOffset, final long toOffset) {
+            startNs = System.nanoTime();
+        }
+
+        @Override
+        public void onBatchRestored(final TopicPartition partition, final String store, final long offset, final long records) {
+        }
+
+        @Override
+        public void onRestoreEnd(final TopicPartition partition, final String store, final long records) {
+            final long elapsedNs = System.nanoTime() - startNs;
+            final Map<String, Object> more = new LinkedHashMap<>(Map.of("restoreNs", elapsedNs));
+            result.complete(new Result("restore", "throughput", null, records * 1e9 / elapsedNs, records, null, null, more));
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.cairn.bench.peers.streams;
+
+import io.cairn.bench.peers.Peer;
+import io.cairn.bench.peers.PeersPlan;
+import io.cairn.bench.peers.Suite;
+import io.cairn.streams.CairnDslStoreSuppliers;
+import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
+
+import java.util.List;
+
+/**
+ * A whole application of Kafka Streams, moved from one kind of store to the other by the one setting.
+ */
+public final class TopologySuite implements Suite {
+    @Override
+    public String name() {
+        return "topology";
+    }
+
+    @Override
+    public String description() {
+        return "an aggregation of Kafka Streams on a broker of its own, one partition, every key twice, 16-byte keys, 100-byte aggregates";
+    }
+
+    @Override
+    public List<Peer> peers(final PeersPlan plan) {
+        return List.of(
+            new TopologyPeer("cairn", CairnDslStoreSuppliers.class),
+            new TopologyPeer("rocksdb", BuiltInDslStoreSuppliers.RocksDBDslStoreSuppliers.class));
+    }
+}
