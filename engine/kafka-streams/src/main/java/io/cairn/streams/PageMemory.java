@@ -16,10 +16,14 @@ import java.nio.file.Path;
  * <p>Owner: whoever holds the store's lock; {@link #close()} by whoever lets go last.
  */
 final class PageMemory implements ExtentSource {
+    /** The first extents have small pages, which take memory one by one as they are touched: most of hundreds of stores need few. */
+    private static final int SMALL_EXTENTS = 2;
+
     private final StorageIo storageIo;
     private final Path scratchDirectory;
     private final MemoryBudget budget;
-    private final AnonymousExtentSource memory = new AnonymousExtentSource(false);
+    private final AnonymousExtentSource small = new AnonymousExtentSource(false);
+    private final AnonymousExtentSource huge = new AnonymousExtentSource(true);
     private final LongArrayList ahead = new LongArrayList();
     private ScratchFileExtentSource scratch;
     private long takenBytes;
@@ -62,7 +66,7 @@ final class PageMemory implements ExtentSource {
     private long take(final int lengthBytes) {
         long address = 0;
         if (budget.tryTake(lengthBytes)) {
-            address = memory.allocate(lengthBytes);
+            address = (extents < SMALL_EXTENTS ? small : huge).allocate(lengthBytes);
             if (address == 0) {
                 budget.giveBack(lengthBytes);
             } else {
@@ -89,7 +93,8 @@ final class PageMemory implements ExtentSource {
 
     @Override
     public void close() {
-        memory.close();
+        small.close();
+        huge.close();
         budget.giveBack(takenBytes);
         takenBytes = 0;
         if (scratch != null) {

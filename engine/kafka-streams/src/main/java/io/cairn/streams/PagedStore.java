@@ -41,7 +41,7 @@ abstract class PagedStore implements StateStore {
     private final Set<PinnedIterator<?>> iterators = ConcurrentHashMap.newKeySet();
     private volatile StorePages pages;
     private StateStoreContext context;
-    private Position position = Position.emptyPosition();
+    private InputPosition position = new InputPosition(Position.emptyPosition());
     private Position committedPosition = Position.emptyPosition();
 
     PagedStore(final String name) {
@@ -70,8 +70,8 @@ abstract class PagedStore implements StateStore {
             throw new ProcessorStateException("Store " + name + " cannot be opened: " + ex.getMessage(), ex);
         }
         final byte[] stored = opened.position();
-        position = stored == null ? Position.emptyPosition() : PositionSerde.deserialize(ByteBuffer.wrap(stored));
-        committedPosition = position.copy();
+        position = new InputPosition(stored == null ? Position.emptyPosition() : PositionSerde.deserialize(ByteBuffer.wrap(stored)));
+        committedPosition = position.get().copy();
         open(opened);
         opened.begin();
         pages = opened;
@@ -88,7 +88,7 @@ abstract class PagedStore implements StateStore {
             beforeRestore(records);
             for (final ConsumerRecord<byte[], byte[]> record : records) {
                 restore(record);
-                ChangelogRecordDeserializationHelper.applyChecksAndUpdatePosition(record, isConsistencyAsked, position);
+                ChangelogRecordDeserializationHelper.applyChecksAndUpdatePosition(record, isConsistencyAsked, position.get());
             }
         }
     }
@@ -112,7 +112,7 @@ abstract class PagedStore implements StateStore {
 
     /** The record that is being processed is in the state. The lock is held. */
     final void processed() {
-        StoreQueryUtils.updatePosition(position, context);
+        position.advance(context.recordMetadata().orElse(null));
     }
 
     final PinnedRoot root(final IsolationLevel isolation) {
@@ -136,9 +136,9 @@ abstract class PagedStore implements StateStore {
         final StorePages open = pages;
         if (open != null) {
             synchronized (open) {
-                final ByteBuffer bytes = PositionSerde.serialize(position);
+                final ByteBuffer bytes = PositionSerde.serialize(position.get());
                 open.commit(changelogOffsets, Arrays.copyOf(bytes.array(), bytes.limit()));
-                committedPosition = position.copy();
+                committedPosition = position.get().copy();
             }
         }
     }
@@ -175,10 +175,10 @@ abstract class PagedStore implements StateStore {
     public final Position getPosition() {
         final StorePages open = pages;
         if (open == null) {
-            return position.copy();
+            return position.get().copy();
         }
         synchronized (open) {
-            return position.copy();
+            return position.get().copy();
         }
     }
 
@@ -186,7 +186,7 @@ abstract class PagedStore implements StateStore {
     public <R> QueryResult<R> query(final Query<R> query, final PositionBound positionBound, final QueryConfig config) {
         final Position seen;
         synchronized (pages()) {
-            seen = config.getIsolationLevel() == IsolationLevel.READ_COMMITTED ? committedPosition.copy() : position.copy();
+            seen = config.getIsolationLevel() == IsolationLevel.READ_COMMITTED ? committedPosition.copy() : position.get().copy();
         }
         return StoreQueryUtils.handleBasicQueries(query, positionBound, config, this, seen, context);
     }
@@ -196,7 +196,7 @@ abstract class PagedStore implements StateStore {
         final long startNs = System.nanoTime();
         final Position seen;
         synchronized (pages()) {
-            seen = config.getIsolationLevel() == IsolationLevel.READ_COMMITTED ? committedPosition.copy() : position.copy();
+            seen = config.getIsolationLevel() == IsolationLevel.READ_COMMITTED ? committedPosition.copy() : position.get().copy();
         }
         final int partition = context.taskId().partition();
         final QueryResult<R> answer = StoreQueryUtils.isPermitted(seen, bound, partition) ? QueryResult.forResult(result.get()) :

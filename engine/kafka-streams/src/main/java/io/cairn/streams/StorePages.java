@@ -17,6 +17,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.streams.errors.InvalidStateStoreException;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -226,8 +227,16 @@ final class StorePages implements AutoCloseable {
         if (key.length > PageDescriptor.KEY_LENGTH_MAX) {
             return null;
         }
+        checkOpen();
         keyView.wrap(key);
         return tree.find(keyView, 0, key.length, found) ? copy(found) : null;
+    }
+
+    /** A reader may have come for the lock before the store was closed, and got it afterwards. */
+    private void checkOpen() {
+        if (isClosed) {
+            throw new InvalidStateStoreException("Store " + name + " is currently closed");
+        }
     }
 
     static byte[] copy(final ValueView value) {
@@ -277,6 +286,7 @@ final class StorePages implements AutoCloseable {
 
     /** The state as it is now. The caller lets go of it. */
     synchronized PinnedRoot current() {
+        checkOpen();
         if (current == null) {
             current = new PinnedRoot(tables, freeze());
         }
@@ -285,6 +295,7 @@ final class StorePages implements AutoCloseable {
 
     /** The state of the last commit, or of now where the store is not transactional. The caller lets go of it. */
     synchronized PinnedRoot committed() {
+        checkOpen();
         return isTransactional ? committed.hold() : current();
     }
 

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -155,6 +157,20 @@ class KeyValuePersistenceTest {
         assertEquals(400, again.approximateNumEntries());
         assertEquals((byte)399, again.get(key("key-399"))[0]);
         again.close();
+    }
+
+    @Test
+    void shouldKeepHundredsOfStoresWithinTheMemoryOfAll() {
+        final StoreBench bench = bench(Map.of(StreamsSettings.MEMORY, Integer.toString(512 << 20)));
+        final List<KeyValueStore<Bytes, byte[]>> stores =
+            IntStream.range(0, 200).mapToObj(number -> bench.open(CairnStores.keyValueStore("store-" + number).get())).toList();
+        stores.forEach(store -> store.put(key("name"), store.name().getBytes()));
+        assertEquals(512 << 20, MemoryBudget.SHARED.usedBytes(), "the last ones are in scratch files");
+        for (final KeyValueStore<Bytes, byte[]> store : stores) {
+            assertArrayEquals(store.name().getBytes(), store.get(key("name")));
+            store.close();
+        }
+        assertEquals(0, MemoryBudget.SHARED.usedBytes());
     }
 
     @Test

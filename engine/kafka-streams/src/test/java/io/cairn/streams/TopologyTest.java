@@ -54,6 +54,10 @@ class TopologyTest {
                 results.addAll(output.readKeyValuesToList());
             }
             assertEquals(name.equals(ShopApplication.CAIRN), Files.isDirectory(directory.resolve(name + "/shop-" + name + "/0_0/cairn")));
+            for (final String metric : List.of("put-rate", "get-latency-avg", "num-open-iterators")) {
+                assertTrue(driver.metrics().keySet().stream()
+                    .anyMatch(found -> found.name().equals(metric) && found.tags().containsKey(name + "-state-id")), metric);
+            }
         }
         return results;
     }
