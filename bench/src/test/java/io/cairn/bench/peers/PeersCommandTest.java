@@ -1,6 +1,7 @@
 package io.cairn.bench.peers;
 
 import io.cairn.bench.cli.CommandLines;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,7 +49,7 @@ final class PeersCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"log", "kv", "cluster"})
+    @ValueSource(strings = {"log", "kv", "cluster", "streams", "topology"})
     void shouldSayWhoIsThereAndHowEachIsConfigured(final String suite) {
         assertEquals(0, run("--list --suite " + suite), err.toString());
         final List<String> lines = out.toString().lines().toList();
@@ -63,6 +64,24 @@ final class PeersCommandTest {
         out.getBuffer().setLength(0);
         assertEquals(0, run("--list --suite streams"), err.toString());
         assertEquals(out.toString(), named);
+    }
+
+    @Test
+    void shouldCompareStoresByTheirSustainedRateAndLongestPause() {
+        assertMeasures("streams", "put, sustained");
+        assertTrue(out.toString().contains("rocksdb after sustained puts: "), out.toString());
+    }
+
+    /** Four brokers are started. */
+    @Test
+    @Tag("soak")
+    void shouldRunTheSameTopologyOnBothKindsOfStore() {
+        assertMeasures("topology", "aggregate, sustained");
+    }
+
+    private void assertMeasures(final String suite, final String series) {
+        assertEquals(0, run("--suite " + suite + " --keys 2k --duration 5ms --runs 1"), err.toString());
+        assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +" + series + " +rocksdb .*/s\\) +longest: .*")), out.toString());
     }
 
     @Test
