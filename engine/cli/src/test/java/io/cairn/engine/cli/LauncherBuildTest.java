@@ -23,12 +23,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 @Timeout(120)
 class LauncherBuildTest {
-    private static final List<String> ROOMS = List.of("wal", "fsm", "snapshot", "engine/core", "engine/cli", "engine/testkit", "engine", "bench");
+    private static final List<String> ROOMS =
+        List.of("wal", "fsm", "snapshot", "engine/core", "engine/cli", "engine/testkit", "engine/kafka-streams", "engine", "bench");
     private static final String MAVEN = """
         #!/usr/bin/env bash
         root=$(cd "$(dirname "$0")/.." && pwd -P)
         echo "$*" >>"$root/calls"
-        for room in wal fsm snapshot engine/core engine/cli engine/testkit engine bench; do
+        for room in wal fsm snapshot engine/core engine/cli engine/testkit engine/kafka-streams engine bench; do
             mkdir -p "$root/$room/target"
             # As the real one: a jar whose content would be the same stays as it is.
             [ -e "$root/keep-jars" ] || touch "$root/$room/target/${room##*/}-1.jar" "$root/$room/target/${room##*/}-1-tests.jar"
