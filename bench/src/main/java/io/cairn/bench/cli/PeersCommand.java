@@ -38,7 +38,7 @@ import java.util.concurrent.TimeUnit;
             + "durability and durations for all. The report says what is slower than a peer as plainly as what is faster.",
         "Suites: log (appending records), kv (embedded key-value stores), cluster (replicated commands), "
             + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
-            + "topology (an application of Kafka Streams on a broker that is started for it); up to ten minutes each."
+            + "topology (an application of Kafka Streams on a broker that is started for it); some minutes each, the last two about ten."
     })
 final class PeersCommand implements Callable<Integer> {
     static final String STREAMS = "streams";
