@@ -48,7 +48,7 @@ public final class PageCache {
             throw new IllegalArgumentException("an extent of " + extentBytes + " bytes is not a power of two");
         }
         this.pageSize = pageSize;
-        pool = new FramePool(new AnonymousExtentSource(hugePages), extentBytes, pageSize, capacityBytes);
+        pool = new FramePool(new AnonymousExtentSource(hugePages), extentBytes, pageSize, capacityBytes, hugePages);
     }
 
     /**

@@ -2,13 +2,9 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.ExtentSource;
 import io.cairn.fsm.page.PageStateException;
-import io.cairn.wal.io.Advice;
-import io.cairn.wal.io.PosixMemory;
-import io.cairn.wal.io.SystemPages;
 import org.agrona.collections.LongArrayList;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -40,17 +36,12 @@ public final class FramePool {
     final LongAdder misses = new LongAdder();
     final AtomicLong batchedGuards = new AtomicLong();
 
-    private final ExtentSource source;
-    private final int extentBytes;
+    private final FrameMemory memory;
     private final List<CachedPages> members = new ArrayList<>();
-    private final LongArrayList extents = new LongArrayList();
     private final LongArrayList free = new LongArrayList();
-    private final LongArrayList returned = new LongArrayList();
     private LongArrayList unmapped = new LongArrayList();
     private LongArrayList waiting = new LongArrayList();
     private long zeroFrame;
-    private long nextFresh;
-    private long freshEnd;
     private int handMember;
     private int handPage;
     private boolean hasWindow;
@@ -70,9 +61,8 @@ public final class FramePool {
         private volatile boolean isSet;
     }
 
-    public FramePool(final ExtentSource source, final int extentBytes, final int pageSize, final long capacityBytes) {
-        this.source = source;
-        this.extentBytes = Math.max(extentBytes, pageSize);
+    public FramePool(final ExtentSource source, final int extentBytes, final int pageSize, final long capacityBytes, final boolean hugePages) {
+        memory = new FrameMemory(source, extentBytes, pageSize, hugePages);
         this.pageSize = pageSize;
         capacityBytes(capacityBytes);
     }
@@ -119,7 +109,7 @@ public final class FramePool {
     /** @return a frame of zeros that is never written. */
     synchronized long register(final CachedPages member) {
         if (zeroFrame == 0) {
-            zeroFrame = fresh();
+            zeroFrame = memory.take();
             if (zeroFrame == 0) {
                 throw noMemory();
             }
@@ -135,11 +125,10 @@ public final class FramePool {
         handPage = 0;
         advance();
         if (members.isEmpty()) {
-            for (int i = 0; i < extents.size(); i++) {
-                returnRange(extents.getLong(i), extentBytes);
-            }
+            memory.clear();
             resident -= free.size();
-            moveAll(free, returned);
+            memory.release(free.toLongArray());
+            free.clear();
         }
     }
 
@@ -206,7 +195,7 @@ public final class FramePool {
             spareMin = Math.max(0, spareMin - frames.length);
             resident -= frames.length;
         }
-        returnToSystem(frames);
+        memory.release(frames);
         return frames.length;
     }
 
@@ -222,29 +211,6 @@ public final class FramePool {
             spareMin = spare;
         }
         return surplus;
-    }
-
-    private void returnToSystem(final long[] frames) {
-        Arrays.sort(frames);
-        int first = 0;
-        for (int i = 1; i <= frames.length; i++) {
-            if (i == frames.length || frames[i] != frames[i - 1] + pageSize) {
-                returnRange(frames[first], (long)(i - first) * pageSize);
-                first = i;
-            }
-        }
-        synchronized (this) {
-            for (final long frame : frames) {
-                returned.addLong(frame);
-            }
-        }
-    }
-
-    private static void returnRange(final long address, final long lengthBytes) {
-        final long inner = SystemPages.CURRENT.innerLength(address, lengthBytes);
-        if (inner > 0) {
-            PosixMemory.advise(SystemPages.CURRENT.alignUp(address), inner, Advice.DONT_NEED);
-        }
     }
 
     /** Moves the clock hand over the page tables. An eighth of the capacity is left to clean pages, or every descent would read branches. */
@@ -294,26 +260,12 @@ public final class FramePool {
     }
 
     private long grow() {
-        final long frame = returned.isEmpty() ? fresh() : returned.removeAt(returned.size() - 1);
+        final long frame = memory.take();
         if (frame == 0) {
             throw noMemory();
         }
         resident++;
         return frame;
-    }
-
-    private long fresh() {
-        if (nextFresh == freshEnd) {
-            final long address = source.allocate(extentBytes);
-            if (address == 0) {
-                return 0;
-            }
-            extents.addLong(address);
-            nextFresh = address;
-            freshEnd = address + extentBytes;
-        }
-        nextFresh += pageSize;
-        return nextFresh - pageSize;
     }
 
     private PageStateException noMemory() {

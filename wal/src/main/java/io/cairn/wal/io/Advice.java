@@ -20,5 +20,8 @@ public enum Advice {
     DONT_NEED,
 
     /** Back the region with huge pages where the kernel can. */
-    HUGE_PAGE
+    HUGE_PAGE,
+
+    /** Make no more huge pages in the region. */
+    NO_HUGE_PAGE
 }

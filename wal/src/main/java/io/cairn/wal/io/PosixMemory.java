@@ -28,6 +28,7 @@ public final class PosixMemory {
     private static final int MADV_WILLNEED = 3;
     private static final int MADV_DONTNEED = 4;
     private static final int MADV_HUGEPAGE = 14;
+    private static final int MADV_NOHUGEPAGE = 15;
     private static final int MADV_POPULATE_WRITE = 23;
     private static final CLibrary POSIX = load();
 
@@ -162,6 +163,7 @@ public final class PosixMemory {
             case WILL_NEED -> MADV_WILLNEED;
             case DONT_NEED -> MADV_DONTNEED;
             case HUGE_PAGE -> MADV_HUGEPAGE;
+            case NO_HUGE_PAGE -> MADV_NOHUGEPAGE;
         };
         return POSIX.madvise(address, lengthBytes, flag) == 0;
     }

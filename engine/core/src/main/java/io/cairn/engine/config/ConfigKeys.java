@@ -234,9 +234,9 @@ public final class ConfigKeys {
         .cost("Larger extents take longer to map and zero, and waste more in a small state."));
 
     /** Whether extents are advised to be backed by huge pages. */
-    public static final ConfigKey STATE_HUGE_PAGES = register(ConfigKey.bool("state.huge.pages", "false")
-        .doc("Advise the system to back the state with huge pages.")
-        .cost("Fewer TLB misses; memory is taken 2 MiB at a time, and compaction by the kernel may stall."));
+    public static final ConfigKey STATE_HUGE_PAGES = register(ConfigKey.bool("state.huge.pages", "true")
+        .doc("Advise the system to back the page cache with huge pages.")
+        .cost("Reads are faster; memory is taken 2 MiB at a time, and a write may wait while the kernel compacts memory."));
 
     /** Where pages live: a {@link StateStorage}. */
     public static final ConfigKey STATE_STORAGE = register(ConfigKey.choice("state.storage", StateStorage.class, StateStorage.MEMORY)

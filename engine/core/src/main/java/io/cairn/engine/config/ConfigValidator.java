@@ -109,7 +109,9 @@ final class ConfigValidator {
             throw contradiction(configuration, SNAPSHOT_INCREMENTAL, SNAPSHOT_CHAIN_MAX,
                 "allow at least one incremental snapshot, or set snapshot.incremental=false");
         }
-        if (configuration.bool(STATE_HUGE_PAGES) && configuration.choice(STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
+        final boolean isHugeAsked = configuration.bool(STATE_HUGE_PAGES) &&
+            configuration.setting(STATE_HUGE_PAGES).layer() != EffectiveConfiguration.Layer.DEFAULT;
+        if (isHugeAsked && configuration.choice(STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
             throw contradiction(configuration, STATE_HUGE_PAGES, STATE_STORAGE, "a scratch file has no huge pages; set state.huge.pages=false");
         }
     }

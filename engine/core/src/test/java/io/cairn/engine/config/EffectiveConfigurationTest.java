@@ -186,6 +186,11 @@ class EffectiveConfigurationTest {
     }
 
     @Test
+    void shouldAcceptAScratchFileWithoutAWordOnHugePages() {
+        assertEquals("file", builder().set("state.storage", "file").conclude().text(ConfigKeys.STATE_STORAGE));
+    }
+
+    @Test
     void shouldWarnWhenThereAreMoreBusyThreadsThanCores() {
         assertEquals(List.of(), builder().profile("low-latency").cores(2).conclude().warnings());
         assertEquals(List.of("2 busy-spinning threads (idle.sequencer, idle.applier) on 1 core: they take the cores from each other; " +
