@@ -31,12 +31,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Programs that were compiled against a release still link. {@code api.txt} lists each type that the last release had in the packages of docs/api.md,
- * followed by the facts about it that a program can rely on; {@code older-api.txt} adds what only earlier releases had. With a release,
- * {@code bench/target/api.txt} replaces both. The test is in this module because only here is every artifact on the class path.
+ * Programs that were compiled against a release still link. {@code api-RELEASE.txt} lists each type that the release had in the packages of
+ * docs/api.md, followed by the facts about it that a program can rely on. {@code api.txt} is the list of 7fa6afe, and {@code older-api.txt} adds what
+ * only 199df4d had. The test is in this module because only here is every artifact on the class path.
  */
 final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench");
+    private static final String LAST_RELEASE = "api-cbeed25c.txt";
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
@@ -146,8 +147,8 @@ final class ApiTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"api.txt", "older-api.txt"})
-    void shouldKeepWhatTheLastReleaseShowed(final String file) throws IOException, ReflectiveOperationException {
+    @ValueSource(strings = {LAST_RELEASE, "api.txt", "older-api.txt"})
+    void shouldKeepWhatAReleaseShowed(final String file) throws IOException, ReflectiveOperationException {
         final List<String> gone = new ArrayList<>();
         for (final Map.Entry<String, Set<String>> type : released(file).entrySet()) {
             lost(type.getValue(), facts(load(type.getKey()), true)).forEach(fact -> gone.add(type.getKey() + FACT + fact));
@@ -155,11 +156,12 @@ final class ApiTest {
         assertEquals(List.of(), gone, "programs of users need it: keep it, deprecated, and let it call what took its place");
     }
 
-    @Test
-    void shouldAddNoAbstractMethodToWhatUsersImplement() throws IOException, ReflectiveOperationException {
+    @ParameterizedTest
+    @ValueSource(strings = {LAST_RELEASE, "api.txt"})
+    void shouldAddNoAbstractMethodToWhatUsersImplement(final String file) throws IOException, ReflectiveOperationException {
         final Set<String> implementedByCairn = Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient");
         final List<String> added = new ArrayList<>();
-        for (final Map.Entry<String, Set<String>> before : released("api.txt").entrySet()) {
+        for (final Map.Entry<String, Set<String>> before : released(file).entrySet()) {
             final Class<?> type = load(before.getKey());
             if (before.getValue().contains("extensible") && !implementedByCairn.contains(type.getSimpleName())) {
                 facts(type, true).stream().filter(fact -> fact.startsWith(ABSTRACT) && !before.getValue().contains(fact))
@@ -171,7 +173,7 @@ final class ApiTest {
 
     @Test
     void shouldGuardEveryPromisedPackage() throws IOException {
-        assertEquals(packages(), released("api.txt").keySet().stream().map(ApiTest::packageOf).collect(Collectors.toSet()));
+        assertEquals(packages(), released(LAST_RELEASE).keySet().stream().map(ApiTest::packageOf).collect(Collectors.toSet()));
     }
 
     static class Before {

@@ -60,14 +60,14 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed"})
+    @CsvSource({"199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed", "cbeed25c, node", "cbeed25c, killed"})
     void shouldOpenASingleNode(final String release, final String name) throws IOException {
         unpack(release);
         checkAndContinue(dir.resolve(name), digest(name), 42, "Rome");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"199df4d", "7fa6afe"})
+    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c"})
     void shouldContinueACluster(final String release) throws IOException {
         unpack(release);
         try (HandDrivenCluster cluster = new HandDrivenCluster(dir, ReleaseFixture.MEMBERS, ReleaseFixture.MEMBERS)) {
@@ -88,16 +88,17 @@ final class ReleasedDataTest {
         }
     }
 
+    /** A backup by 7fa6afe ends at the newest snapshot; later ones include the log after it. */
     @ParameterizedTest
-    @ValueSource(strings = "7fa6afe")
-    void shouldRestoreTheBackupOfASingleNode(final String release) throws IOException {
+    @CsvSource({"7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome"})
+    void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
         unpack(release);
         new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
-        checkAndContinue(dir.resolve("restored"), digest("node-backup"), 40, "Turin");
+        checkAndContinue(dir.resolve("restored"), digest(state), visits, city);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = "7fa6afe")
+    @ValueSource(strings = {"7fa6afe", "cbeed25c"})
     void shouldAddToABackupAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
         try (StorageEngine engine = StorageEngine.launch(context(dir.resolve("node")))) {
@@ -108,15 +109,15 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = "7fa6afe")
-    void shouldRecoverAClusterFromTheBackupOfAMember(final String release) throws IOException {
+    @CsvSource({"7fa6afe, cluster-backup", "cbeed25c, cluster"})
+    void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
         unpack(release);
         try (HandDrivenCluster cluster = new HandDrivenCluster(Files.createDirectory(dir.resolve("restored")), 1, 1)) {
             cluster.restore(dir.resolve("cluster-backup"), 0);
             cluster.recover(0);
             cluster.launch(0);
             cluster.awaitEqualStates();
-            assertEquals(digest("cluster-backup"), cluster.member(0).digest(false).value());
+            assertEquals(digest(state), cluster.member(0).digest(false).value());
             cluster.put(10);
         }
     }

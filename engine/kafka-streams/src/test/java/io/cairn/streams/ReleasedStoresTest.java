@@ -113,7 +113,7 @@ final class ReleasedStoresTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = "7fa6afe")
+    @ValueSource(strings = {"7fa6afe", "cbeed25c"})
     void shouldOpenEveryKindOfStoreAndContinue(final String release) throws IOException {
         unpack(release);
         for (int count = RECORDS; count < RECORDS + 2; count++) {
