@@ -1,6 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.cluster.replication.MemberControl;
+import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.node.backup.BackupSession;
 import io.cairn.engine.node.storage.NodeState;
 import io.cairn.fsm.ReadView;
@@ -19,6 +20,11 @@ import java.util.function.LongSupplier;
  */
 public final class EngineAccess {
     private EngineAccess() {
+    }
+
+    /** @return a context for a simulated machine with two cores and no memory limit: the limits of this process are not read. */
+    public static EngineContext newSimulatedContext() {
+        return new EngineContext().limits(ProcessLimits.none(2));
     }
 
     /**

@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.MappedStorageIo;
@@ -85,6 +86,12 @@ public final class EngineContext {
             slowAgent,
             cluster == null ? 0 : MEMBER_LOG_ID,
             cluster != null);
+    }
+
+    /** For the simulator, whose runs must not depend on the limits of the process that runs them. */
+    EngineContext limits(final ProcessLimits value) {
+        configurationBuilder.limits(value);
+        return this;
     }
 
     ClusterContext cluster() {

@@ -145,9 +145,9 @@ final class SimulatedContent {
         durableSize = size;
         minSize = size;
         final int end = (int)Math.min(disk.capacity(), pagesUp(to));
-        for (int offset = (int)(from / PAGE * PAGE); offset < end; offset += SECTOR) {
+        for (int offset = (int)(from / PAGE * PAGE); offset < end; offset += PAGE) {
             if (isWritable(offset)) {
-                disk.putBytes(offset, cache, offset, SECTOR);
+                disk.putBytes(offset, cache, offset, PAGE);
             }
         }
         if (!unreadableOnDisk.isEmpty()) {

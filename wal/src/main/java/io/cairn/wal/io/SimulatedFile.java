@@ -65,7 +65,7 @@ final class SimulatedFile implements StorageFile {
         // A write that fails has often written something before: half of it here.
         final int written = failure == null ? length : length / 2;
         final long newBytes = Math.max(0, SimulatedContent.pagesUp(position + written) - content.allocated());
-        final boolean fits = newBytes == 0 || newBytes <= io.freeBytes(path);
+        final boolean fits = io.hasRoom(path, newBytes);
         if (failure == null && !fits) {
             throw new StorageException(StorageException.Kind.NO_SPACE, path, "write of " + length + " bytes at " + position + ": no space left");
         }
@@ -104,7 +104,7 @@ final class SimulatedFile implements StorageFile {
     public void allocate(final long lengthBytes) {
         checkWritable();
         io.before(SimulatedOperation.ALLOCATE, path);
-        if (SimulatedContent.pagesUp(lengthBytes) - content.allocated() > io.freeBytes(path)) {
+        if (!io.hasRoom(path, SimulatedContent.pagesUp(lengthBytes) - content.allocated())) {
             throw new StorageException(StorageException.Kind.NO_SPACE, path, "allocation of " + lengthBytes + " bytes: no space left");
         }
         content.allocate(lengthBytes);

@@ -29,6 +29,7 @@ import java.util.SplittableRandom;
  */
 public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private static final long NEVER = Long.MAX_VALUE;
+    private static final long DEFAULT_CAPACITY_BYTES = 1L << 40;
 
     private final MemoryPool pool;
     private final SplittableRandom random;
@@ -38,7 +39,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private FaultPlan faults = FaultPlan.NONE;
     private long operations;
     private long powerLossAt = NEVER;
-    private long capacityBytes = 1L << 40;
+    private long capacityBytes = DEFAULT_CAPACITY_BYTES;
     private SplittableRandom ids;
     private Path mount;
     private long mountCapacityBytes;
@@ -523,7 +524,12 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return random;
     }
 
-    long freeBytes(final Path path) {
+    /** Counting the used bytes walks the whole tree, so it is skipped on a disk that is larger than any simulation's memory. */
+    boolean hasRoom(final Path path, final long bytes) {
+        return bytes <= 0 || mount == null && capacityBytes >= DEFAULT_CAPACITY_BYTES || bytes <= freeBytes(path);
+    }
+
+    private long freeBytes(final Path path) {
         final long mounted = mount == null ? 0 : tree.usedBytes(mount);
         return Math.max(0, mount != null && path.startsWith(mount) ? mountCapacityBytes - mounted : capacityBytes - tree.usedBytes() + mounted);
     }

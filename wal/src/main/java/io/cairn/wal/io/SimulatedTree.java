@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
  */
 final class SimulatedTree {
     private final SimulatedInode root;
-    private List<DirectoryChange> pending = new ArrayList<>();
+    private final List<DirectoryChange> pending = new ArrayList<>();
 
     SimulatedTree() {
         this(SimulatedInode.directory());
@@ -126,20 +126,24 @@ final class SimulatedTree {
     }
 
     private void commit(final boolean[] chosen) {
+        final DirectoryChange[] changes = pending.toArray(new DirectoryChange[0]);
+        int first = chosen.length;
         for (int i = chosen.length - 1; i >= 0; i--) {
-            for (int j = 0; chosen[i] && j < i; j++) {
-                chosen[j] |= pending.get(i).dependsOn(pending.get(j));
-            }
-        }
-        final List<DirectoryChange> left = new ArrayList<>();
-        for (int i = 0; i < chosen.length; i++) {
             if (chosen[i]) {
-                pending.get(i).applyToDisk();
-            } else {
-                left.add(pending.get(i));
+                first = i;
+                for (int j = 0; j < i; j++) {
+                    chosen[j] = chosen[j] || changes[i].dependsOn(changes[j]);
+                }
             }
         }
-        pending = left;
+        pending.subList(first, chosen.length).clear();
+        for (int i = first; i < chosen.length; i++) {
+            if (chosen[i]) {
+                changes[i].applyToDisk();
+            } else {
+                pending.add(changes[i]);
+            }
+        }
     }
 
     private SimulatedTree copy(final boolean contents) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A named set of values, shipped as a properties file in the jar. A key that a profile does not set has the registry's default.
@@ -19,6 +20,7 @@ public final class Profile {
 
     private static final String DESCRIPTION = "profile.description";
     private static final List<String> NAMES = List.of("balanced", "low-latency", "throughput", "durable", "small");
+    private static final Map<String, Profile> LOADED = new ConcurrentHashMap<>();
 
     private final String name;
     private final String description;
@@ -52,6 +54,10 @@ public final class Profile {
             throw new ConfigException(
                 "unknown profile '" + written + "'" + Spelling.suggestion(name, NAMES) + "; shipped are " + String.join(", ", NAMES));
         }
+        return LOADED.computeIfAbsent(name, Profile::load);
+    }
+
+    private static Profile load(final String name) {
         final Properties properties = new Properties();
         try (InputStream stream = Profile.class.getResourceAsStream(name + ".properties");
             Reader reader = new InputStreamReader(stream, StandardCharsets.UTF_8)) {

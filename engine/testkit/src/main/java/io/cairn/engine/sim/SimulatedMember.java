@@ -303,7 +303,7 @@ final class SimulatedMember {
 
     /** @return its disk, clocks and settings. */
     EngineContext newContext() {
-        return new EngineContext()
+        return EngineAccess.newSimulatedContext()
             .dataDirectory(DATA)
             .storageIo(disk)
             .handDriven(random.nextLong(), mix.bounds().slowAgent())
