@@ -134,6 +134,7 @@ public final class CairnClientContext {
 
     /**
      * Silence after which a member counts as gone. Members speak five times a second. A new leader is followed without waiting for this.
+     * A client that only reads tries another member after a fifth of it, 400 ms at least.
      *
      * @param value at least a second, at best.
      * @return this.

@@ -4,6 +4,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyStatus;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
@@ -24,6 +25,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -113,6 +115,24 @@ final class FailoverTest {
             assertEquals(++expected, count.join());
         }
         return expected;
+    }
+
+    /** In shared memory nothing but its silence shows that a member is frozen. The request times out before the liveness timeout. */
+    @Test
+    void shouldReadFromAnotherMemberBeforeTheLivenessTimeout() {
+        launch(true, MEMBERS);
+        final int follower = (members.leader() + 1) % MEMBERS;
+        final CairnClientContext context = members.context().sharedMemory(dir.resolve("aeron"), follower).readFrom(ReadFrom.ANY);
+        try (CairnClient writer = connect(); KeyValueStore store = writer.keyValueStore();
+            CairnClient reader = CairnClient.connect(context.livenessTimeout(Duration.ofSeconds(20)).timeout(Duration.ofSeconds(19)));
+            KeyValueStore view = reader.keyValueStore()) {
+            store.put(KEY, new byte[] {1});
+            assertArrayEquals(new byte[] {1}, view.get(KEY));
+            turns[follower].acquireUninterruptibly();
+            store.put(KEY, new byte[] {2});
+            assertArrayEquals(new byte[] {2}, view.get(KEY));
+            turns[follower].release();
+        }
     }
 
     @Test

@@ -63,7 +63,8 @@ final class FollowerReadTest {
         members.launch(dir, ipc, MEMBERS);
         final int follower = follower();
         try (CairnClient writing = CairnClient.connect(members.context()); KeyValueStore store = writing.keyValueStore();
-            CairnClient reading = CairnClient.connect(reader(follower, ipc, ReadFrom.ANY)); KeyValueStore view = reading.keyValueStore()) {
+            CairnClient reading = CairnClient.connect(reader(follower, ipc, ReadFrom.ANY).livenessTimeout(Duration.ofSeconds(30)));
+            KeyValueStore view = reading.keyValueStore()) {
             for (int round = 0; round < ROUNDS; round++) {
                 store.put(bytes("key"), bytes("value-" + round));
                 assertEquals("value-" + round, get(view, "key"));

@@ -2,14 +2,17 @@ package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.rpc.protocol.ClientMessage;
+import io.cairn.engine.rpc.protocol.CloseReason;
 
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Decides which member one link is connected to. It follows the leader that {@link Standbys} name. Without such news it tries the leader that was
- * named last, otherwise every address in turn, with exponential backoff between rounds. A link that only reads takes any member. Owner: the client's
- * thread.
+ * named last, otherwise every address in turn, with exponential backoff between rounds. Owner: the client's thread.
+ *
+ * <p>A link that only reads takes any member. Its queries can be repeated anywhere, so it leaves a silent member long before the liveness timeout,
+ * and then avoids it for a while. Each time that brings no reply, it waits twice as long for the next member.
  */
 final class LeaderSearch {
     private static final long PAUSE_FIRST_NS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -18,11 +21,18 @@ final class LeaderSearch {
     /** A link wants standby connections after so many replies, or so long after its first connection. */
     private static final int STANDBY_REPLIES = 16;
     private static final long STANDBY_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** A reader waits for this share of the liveness timeout, and for two of the member's heartbeats at least. */
+    private static final int SILENCE_SHARE = 5;
+    private static final long SILENCE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(400);
+    private static final long AVOID_NS = TimeUnit.SECONDS.toNanos(2);
+    /** A longer time between two duty cycles is a pause of the client, and says nothing about the member. */
+    private static final long CYCLE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final RemoteAgent agent;
     private final ClusterView view;
     private final Standbys standbys;
     private final ReadFrom readFrom;
+    private final long livenessNs;
     private int next;
     private int failuresInRow;
     private String lastFailed = "";
@@ -36,12 +46,20 @@ final class LeaderSearch {
     private boolean wasConnected;
     private long firstConnectedNs;
     private long replyCount;
+    private long watchedNs;
+    private long silentNs;
+    /** Members that were left for their silence since the last reply. */
+    private int silentCount;
+    private String leaderAtConnect = "";
+    private String avoided = "";
+    private long avoidedUntilNs;
 
-    LeaderSearch(final RemoteAgent agent, final ClusterView view, final Standbys standbys, final ReadFrom readFrom) {
+    LeaderSearch(final RemoteAgent agent, final ClusterView view, final Standbys standbys, final RemoteSettings settings) {
         this.agent = agent;
         this.view = view;
         this.standbys = standbys;
-        this.readFrom = readFrom;
+        readFrom = settings.readFrom();
+        livenessNs = settings.livenessNs();
     }
 
     /** @return a connection, open or on its way; null while it is too early. */
@@ -51,6 +69,7 @@ final class LeaderSearch {
             return null;
         }
         memberId = view.idOf(target);
+        silentNs = 0;
         final MemberConnection standby = target.equals(view.leader()) ? standbys.take(memberId) : null;
         if (standby != null) {
             standby.listener(listener);
@@ -79,11 +98,36 @@ final class LeaderSearch {
         final List<String> targets = view.targets();
         for (int i = 0; i < targets.size(); i++) {
             final String target = targets.get(next++ % targets.size());
-            if (!target.equals(lastFailed) || targets.size() == 1) {
+            final boolean isAvoided = target.equals(avoided) && nowNs - avoidedUntilNs < 0;
+            if (!target.equals(lastFailed) && !isAvoided || targets.size() == 1) {
                 return target;
             }
         }
         return lastFailed;
+    }
+
+    /** Once per duty cycle while there is a connection, open or not. */
+    void watch(final MemberConnection connection, final long nowNs) {
+        silentNs = connection.lastHeardNs() == nowNs ? 0 : silentNs + Math.min(CYCLE_MAX_NS, nowNs - watchedNs);
+        watchedNs = nowNs;
+    }
+
+    /** @return whether a reader that has queries waiting should try another member. */
+    boolean isMemberSilent() {
+        return readFrom != ReadFrom.LEADER && wasConnected && view.targets().size() > 1 &&
+            silentNs >> Math.min(silentCount, SHIFT_MAX) > Math.max(SILENCE_MIN_NS, livenessNs / SILENCE_SHARE);
+    }
+
+    /** After {@link #isMemberSilent}. */
+    void leaveSilent(final MemberConnection connection, final long nowNs) {
+        silentCount++;
+        avoid(connection.target(), nowNs);
+        failed(connection, nowNs);
+    }
+
+    private void avoid(final String target, final long nowNs) {
+        avoided = target;
+        avoidedUntilNs = nowNs + AVOID_NS;
     }
 
     /** @return whether another member than the present one leads in a newer term. */
@@ -106,7 +150,13 @@ final class LeaderSearch {
     }
 
     /** The connection was refused or lost. While an election is under way, the standbys tell its result sooner than asking around would. */
-    void failed(final String target, final long nowNs) {
+    void failed(final MemberConnection connection, final long nowNs) {
+        final String target = connection.target();
+        if (readFrom != ReadFrom.LEADER && connection.closeReason() == CloseReason.NOT_LEADER && !leaderAtConnect.isEmpty()) {
+            // The member has lost its leader, which is probably down.
+            avoid(leaderAtConnect, nowNs);
+        }
+        leaderAtConnect = "";
         memberId = -1;
         if (target.equals(view.leader())) {
             view.leader(-1);
@@ -131,6 +181,7 @@ final class LeaderSearch {
         term = Math.max(connection.historyId() == historyId ? term : 0, connection.leaderTerm());
         historyId = connection.historyId();
         memberId = connection.memberId();
+        leaderAtConnect = view.leader();
         firstConnectedNs = wasConnected ? firstConnectedNs : nowNs;
         wasConnected = true;
         reset();
@@ -144,6 +195,7 @@ final class LeaderSearch {
 
     void onReply() {
         replyCount++;
+        silentCount = 0;
     }
 
     boolean wantsStandbys(final long nowNs) {

@@ -242,7 +242,7 @@ public final class RemoteAgent implements Agent {
      * @return what ties the client to it.
      */
     public ClientLink newLink(final Runnable driver) {
-        final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings.readFrom()));
+        final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings));
         submit(() -> links.add(link));
         return new ClientLink(
             link.ingress(), link.channel(), settings.inFlightMax(), () -> !closed, this::isClosed, this::signal, driver, () -> remove(link));

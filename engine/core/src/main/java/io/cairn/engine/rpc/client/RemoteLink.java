@@ -160,6 +160,12 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             onLost();
             return work + 1;
         }
+        search.watch(connection, nowNs);
+        if (store.head() < store.tail() && search.isMemberSilent()) {
+            search.leaveSilent(connection, nowNs);
+            leave();
+            return work + 1;
+        }
         return work;
     }
 
@@ -202,7 +208,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         if (connection.hasCause()) {
             channel.cause(connection.explanation());
         }
-        search.failed(connection.target(), nowNs);
+        search.failed(connection, nowNs);
         leave();
     }
 
