@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * One product in its best documented setting. In each of its turns it is opened, measured and closed, so that no thread of it runs while another
- * one is measured; then the next peer has its turn.
+ * one is measured; then the next peer has its turn. A peer whose start and warm-up take long may {@link #rest} between its turns instead.
  *
  * <p>All methods are called by the thread that makes the load. Whatever one of them throws, a library that does not load included, makes the peer
  * named and passed over; {@link #close} is called after every {@link #open}, a failed one too.
@@ -81,6 +81,16 @@ public interface Peer {
      * @throws Exception if something went wrong.
      */
     List<Result> measure(Turn turn) throws Exception;
+
+    /**
+     * Called after a turn if another one with the same durability follows. A peer that stays open must be idle until {@link #measure} is called
+     * again.
+     *
+     * @return true if it stays open; false to be closed and opened again.
+     */
+    default boolean rest() {
+        return false;
+    }
 
     /**
      * Closes whatever is open, and ends every thread of it.

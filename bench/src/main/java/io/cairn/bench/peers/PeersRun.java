@@ -2,6 +2,7 @@ package io.cairn.bench.peers;
 
 import io.cairn.bench.floor.JitterMeter;
 import io.cairn.bench.report.Result;
+import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.SystemNanoClock;
 
@@ -9,9 +10,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -30,6 +33,7 @@ public final class PeersRun {
     private final List<List<Result>> runs = new ArrayList<>();
     private final Map<String, Map<String, Long>> facts = new LinkedHashMap<>();
     private final Map<String, String> passedOver = new LinkedHashMap<>();
+    private final Set<Peer> resting = new HashSet<>();
 
     /**
      * Prepares a run.
@@ -67,20 +71,29 @@ public final class PeersRun {
      * @throws IOException if a directory cannot be made or emptied.
      */
     public void run(final List<Peer> peers, final List<Boolean> durabilities) throws IOException {
-        for (final boolean isForced : durabilities) {
-            if (peers.stream().noneMatch(peer -> peer.takesTurn(isForced, false))) {
-                continue;
+        try {
+            for (final boolean isForced : durabilities) {
+                if (peers.stream().anyMatch(peer -> peer.takesTurn(isForced, false))) {
+                    rounds(peers, isForced);
+                }
             }
-            round(peers, isForced, null, "warming up");
-            if (runs.get(0).isEmpty()) {
-                jitter.reset();
-            }
-            for (int run = 0; run < plan.runs(); run++) {
-                final String title = "run " + (run + 1) + " of " + plan.runs() + (isForced ? ", forced" : "");
-                progress.accept(title + ": the machine itself");
-                beforeRound.run();
-                round(peers, isForced, runs.get(run), title);
-            }
+        } finally {
+            resting.forEach(peer -> CloseHelper.quietClose(peer::close));
+            resting.clear();
+        }
+    }
+
+    private void rounds(final List<Peer> peers, final boolean isForced) throws IOException {
+        round(peers, isForced, null, "warming up");
+        if (runs.get(0).isEmpty()) {
+            jitter.reset();
+        }
+        for (int run = 0; run < plan.runs(); run++) {
+            final String title = "run " + (run + 1) + " of " + plan.runs() + (isForced ? ", forced" : "");
+            progress.accept(title + ": the machine itself");
+            settleDisk();
+            beforeRound.run();
+            round(peers, isForced, runs.get(run), title);
         }
     }
 
@@ -91,14 +104,14 @@ public final class PeersRun {
             }
             progress.accept(title + ": " + peer.name());
             final Path own = directory.resolve(peer.name());
-            if (!peer.isStateKept()) {
+            if (!peer.isStateKept() && !resting.contains(peer)) {
                 IoUtil.delete(own.toFile(), true);
             }
             Files.createDirectories(own);
             settleDisk();
             final Turn turn = new Turn(plan, own, isForced, results == null, jitter);
-            final List<Result> measured = take(peer, turn);
-            if (!peer.isStateKept()) {
+            final List<Result> measured = take(peer, turn, results == runs.get(runs.size() - 1));
+            if (!peer.isStateKept() && !resting.contains(peer)) {
                 // Deleted now, its dirty pages need not be written before the next turn.
                 IoUtil.delete(own.toFile(), true);
             }
@@ -110,15 +123,22 @@ public final class PeersRun {
         }
     }
 
-    private List<Result> take(final Peer peer, final Turn turn) {
+    private List<Result> take(final Peer peer, final Turn turn, final boolean isLast) {
         List<Result> results = List.of();
         try {
             try {
-                peer.open(turn);
-                settleDisk();
+                if (!resting.remove(peer)) {
+                    peer.open(turn);
+                    settleDisk();
+                }
                 results = peer.measure(turn);
+                if (!isLast && peer.rest()) {
+                    resting.add(peer);
+                }
             } finally {
-                peer.close();
+                if (!resting.contains(peer)) {
+                    peer.close();
+                }
             }
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();

@@ -87,6 +87,27 @@ final class PeersRunTest {
     }
 
     @Test
+    void shouldOpenAPeerThatRestsOncePerDurabilityAndKeepItsDirectory() throws IOException {
+        final PeersRun run = run(new Diarist("a", null) {
+            @Override
+            public List<Result> measure(final Turn turn) {
+                diary.add("measured");
+                assertTrue(Files.exists(turn.directory().resolve("number")));
+                return super.measure(turn);
+            }
+
+            @Override
+            public boolean rest() {
+                return true;
+            }
+        });
+        assertEquals(List.of(
+            "a warm-up", "measured", "machine", "measured", "machine", "measured", "closed",
+            "a forced warm-up", "measured", "machine", "measured", "machine", "measured", "closed"), diary);
+        assertTrue(run.passedOver().isEmpty(), run.passedOver()::toString);
+    }
+
+    @Test
     void shouldNameASeriesThatWasPassedOverAndCountTheOthers() throws IOException {
         final PeersRun run = run(new Diarist("a", null) {
             @Override

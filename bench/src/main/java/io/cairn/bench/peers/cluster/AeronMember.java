@@ -10,13 +10,10 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.cairn.engine.net.driver.DriverDirectory;
 import org.agrona.CloseHelper;
-import org.agrona.concurrent.IdleStrategy;
-import org.agrona.concurrent.YieldingIdleStrategy;
 
 import java.nio.file.Path;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /**
  * One member of Aeron Cluster: media driver, archive, consensus module and service. Each of them has a thread, as in the
@@ -31,14 +28,14 @@ final class AeronMember implements AeronNode {
     static final int MTU_BYTES = 8 << 10;
     private static final String HOST = "127.0.0.1:";
     private static final String CHANNEL = "aeron:udp?endpoint=";
-    /** By default they back off, up to a millisecond: several times as slow where a command passes four threads. */
-    private static final Supplier<IdleStrategy> IDLE = () -> YieldingIdleStrategy.INSTANCE;
     private static final String ANY_PORT = CHANNEL + HOST + 0;
     /** Each snapshot maps new term buffers while the service is paused; the default of 64 MiB would add their page faults to the pause. */
     private static final String SNAPSHOT_CHANNEL = "aeron:ipc?alias=snapshot|term-length=8m";
 
     private final DriverDirectory driverDirectory;
     private final OrderedState state = new OrderedState();
+    /** By default they back off, up to a millisecond: several times as slow where a command passes four threads. */
+    private final YieldUnlessResting idle = new YieldUnlessResting();
     private MediaDriver driver;
     private Archive archive;
     private ConsensusModule consensus;
@@ -61,7 +58,7 @@ final class AeronMember implements AeronNode {
         driver = MediaDriver.launch(new MediaDriver.Context()
             .aeronDirectoryName(aeronDirectory)
             .threadingMode(ThreadingMode.SHARED)
-            .sharedIdleStrategy(YieldingIdleStrategy.INSTANCE)
+            .sharedIdleStrategy(idle)
             .asyncExecutorEnabled(false)
             .socketRcvbufLength(SOCKET_BUFFER_BYTES)
             .socketSndbufLength(SOCKET_BUFFER_BYTES)
@@ -80,7 +77,7 @@ final class AeronMember implements AeronNode {
             .replicationChannel(ANY_PORT)
             .recordingEventsEnabled(false)
             .threadingMode(ArchiveThreadingMode.SHARED)
-            .idleStrategySupplier(IDLE)
+            .idleStrategySupplier(() -> idle)
             .fileSyncLevel(syncLevel)
             .catalogFileSyncLevel(syncLevel)
             .errorHandler(errors));
@@ -96,14 +93,14 @@ final class AeronMember implements AeronNode {
             .archiveContext(archiveClient())
             .snapshotChannel(SNAPSHOT_CHANNEL)
             .sessionTimeoutNs(SESSION_TIMEOUT_NS)
-            .idleStrategySupplier(IDLE)
+            .idleStrategySupplier(() -> idle)
             .fileSyncLevel(syncLevel)
             .errorHandler(errors));
         container = ClusteredServiceContainer.launch(new ClusteredServiceContainer.Context()
             .aeronDirectoryName(aeronDirectory)
             .clusterDir(clusterDirectory.toFile())
             .archiveContext(archiveClient())
-            .idleStrategySupplier(IDLE)
+            .idleStrategySupplier(() -> idle)
             .snapshotChannel(SNAPSHOT_CHANNEL)
             .clusteredService(new AeronService(state))
             .errorHandler(errors));
@@ -153,6 +150,11 @@ final class AeronMember implements AeronNode {
         if (!ClusterControl.ToggleState.SNAPSHOT.toggle(consensus.context().controlToggleCounter())) {
             throw new IllegalStateException("Aeron Cluster takes no snapshot now: another one is under way");
         }
+    }
+
+    @Override
+    public void resting(final boolean isResting) {
+        idle.resting(isResting);
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
  */
 final class AeronMembers implements Members {
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long KEEP_ALIVE_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final List<AeronNode> members = new ArrayList<>();
     private final InvokedDriver driver = new InvokedDriver();
@@ -27,6 +28,7 @@ final class AeronMembers implements Members {
     private Aeron aeron;
     private AeronCluster client;
     private AeronTarget target;
+    private long keptAliveNs = System.nanoTime();
 
     private AeronMembers() {
     }
@@ -92,6 +94,20 @@ final class AeronMembers implements Members {
     @Override
     public boolean isNewJvm() {
         return members.get(0) instanceof AeronProcess;
+    }
+
+    @Override
+    public void resting(final boolean isResting) {
+        members.forEach(member -> member.resting(isResting));
+    }
+
+    @Override
+    public void keepAlive() {
+        if (System.nanoTime() - keptAliveNs > KEEP_ALIVE_NS && client.sendKeepAlive()) {
+            keptAliveNs = System.nanoTime();
+        }
+        aeron.conductorAgentInvoker().invoke();
+        driver.invoker().invoke();
     }
 
     /** Its answers are never errors. */

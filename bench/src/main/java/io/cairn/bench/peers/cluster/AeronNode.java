@@ -13,6 +13,9 @@ interface AeronNode extends AutoCloseable {
     /** Has all members write a snapshot; called on the leader. */
     void takeSnapshots();
 
+    /** Whether its threads sleep when they are idle, instead of yielding. */
+    void resting(boolean isResting);
+
     @Override
     void close();
 }

@@ -12,11 +12,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A member of Aeron Cluster in its own JVM, with the JVM flags of {@code cairn node}. A byte on its standard input requests a snapshot, and the end
+ * A member of Aeron Cluster in its own JVM, with the JVM flags of {@code cairn node}. Each byte on its standard input is a request, and the end
  * of that input stops it, so it never outlives the benchmark. It prints its number of snapshots whenever that changes.
  */
 final class AeronProcess implements AeronNode {
     private static final String SNAPSHOTS = "snapshots ";
+    private static final int SNAPSHOT = 's';
+    private static final int REST = 'r';
+    private static final int WAKE = 'w';
     private static final long POLL_MS = 20;
     private static final long TIMEOUT_SECONDS = 60;
 
@@ -59,8 +62,17 @@ final class AeronProcess implements AeronNode {
 
     @Override
     public void takeSnapshots() {
+        request(SNAPSHOT);
+    }
+
+    @Override
+    public void resting(final boolean isResting) {
+        request(isResting ? REST : WAKE);
+    }
+
+    private void request(final int request) {
         try {
-            process.getOutputStream().write('s');
+            process.getOutputStream().write(request);
             process.getOutputStream().flush();
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
@@ -100,8 +112,12 @@ final class AeronProcess implements AeronNode {
 
     private static void serveRequests(final AeronMember member) {
         try {
-            while (System.in.read() >= 0) {
-                member.takeSnapshots();
+            for (int request = System.in.read(); request >= 0; request = System.in.read()) {
+                if (request == SNAPSHOT) {
+                    member.takeSnapshots();
+                } else {
+                    member.resting(request == REST);
+                }
             }
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);

@@ -8,7 +8,6 @@ import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
-import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.YieldingIdleStrategy;
 
@@ -16,12 +15,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A cluster of three that is started for each of its turns. Everybody has the same phases: one put in flight, a fixed rate, a higher one, and many in
- * flight. In each recorded turn without fsync, members with a larger state then write a snapshot while puts go on.
+ * A cluster of three. Everybody has the same phases: one put in flight, a fixed rate, a higher one, and many in flight. In each recorded turn without
+ * fsync, members with a larger state then write a snapshot while puts go on. Members in this JVM are started for each turn; processes rest between
+ * turns, so that they warm up only once.
  */
 final class ClusterPeer implements Peer {
     /** Commands that a client may leave unanswered, whatever the phase: in an open loop those that are due wait beyond it, and the wait counts. */
@@ -30,6 +32,7 @@ final class ClusterPeer implements Peer {
     static final int MANY = 1_000;
     private static final int BUSY = 5;
     private static final String PUT = "put";
+    private static final long KEEP_ALIVE_MS = 20;
 
     private final String name;
     private final Supplier<String> configuration;
@@ -38,6 +41,9 @@ final class ClusterPeer implements Peer {
     private final List<String> rows;
     private final Function<MemberSettings, Members> launcher;
     private Members members;
+    /** Drives the client while the members rest; otherwise null. */
+    private Thread keeper;
+    private volatile boolean isResting;
 
     /**
      * A peer that is not open.
@@ -80,7 +86,7 @@ final class ClusterPeer implements Peer {
         return isProcesses ? "three processes" : Peer.super.shape();
     }
 
-    /** New JVMs warm up in every turn, so a turn for that alone would gain nothing. */
+    /** New JVMs warm up in their first turn. */
     @Override
     public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
         return !(isWarmUp && isProcesses) && (!isForced || rows.contains(ClusterSuite.PUT));
@@ -124,13 +130,16 @@ final class ClusterPeer implements Peer {
 
     private List<Result> phases(final Turn turn) {
         final LoadSession session = turn.session(members.target(), IN_FLIGHT_MAX, YieldingIdleStrategy.INSTANCE);
-        if (turn.isWarmUp() || members.isNewJvm()) {
+        if (keeper != null) {
+            wake();
+        } else if (turn.isWarmUp() || isProcesses) {
             final PeersPlan plan = turn.plan();
             final OperationMix puts = OperationMix.only(LoadOperation.PUT);
             final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, plan.keys(), plan.seed());
             // Many in flight never take the paths of waiting, which must be compiled too.
-            session.closed(puts, keys, MANY, 1 + plan.compileNs() / 3 * 2, Long.MAX_VALUE);
-            session.closed(puts, keys, 1, 1 + plan.compileNs() / 3, Long.MAX_VALUE);
+            session.closed(puts, keys, MANY, 1 + plan.compileNs() / 2, Long.MAX_VALUE);
+            session.open(puts, keys, plan.rate(), 1 + plan.compileNs() / 4);
+            session.closed(puts, keys, 1, 1 + plan.compileNs() / 4, Long.MAX_VALUE);
         }
         final ClusterPhases phases = new ClusterPhases(turn, session);
         final long rate = turn.plan().rate();
@@ -142,8 +151,43 @@ final class ClusterPeer implements Peer {
     }
 
     @Override
+    public boolean rest() {
+        if (!isProcesses || members == null) {
+            return false;
+        }
+        members.resting(true);
+        isResting = true;
+        keeper = new Thread(() -> {
+            while (isResting) {
+                members.keepAlive();
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(KEEP_ALIVE_MS));
+            }
+        }, "client-at-rest");
+        keeper.setDaemon(true);
+        keeper.start();
+        return true;
+    }
+
+    private void wake() {
+        isResting = false;
+        try {
+            keeper.join();
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while " + name + " was woken", ex);
+        }
+        keeper = null;
+        members.resting(false);
+    }
+
+    @Override
     public void close() {
-        CloseHelper.close(members);
-        members = null;
+        try (Members closed = members) {
+            if (closed != null && keeper != null) {
+                wake();
+            }
+        } finally {
+            members = null;
+        }
     }
 }

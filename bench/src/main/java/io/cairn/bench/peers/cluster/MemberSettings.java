@@ -38,7 +38,9 @@ record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, 
         return Map.of(
             ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES.name(), "0",
             ConfigKeys.SNAPSHOT_TRIGGER_BYTES.name(), "0",
-            ConfigKeys.SNAPSHOT_TRIGGER_RATIO.name(), "0");
+            ConfigKeys.SNAPSHOT_TRIGGER_RATIO.name(), "0",
+            ConfigKeys.SNAPSHOT_TRIGGER_REPLAY.name(), "0",
+            ConfigKeys.SNAPSHOT_TRIGGER_IDLE.name(), "0");
     }
 
     /** Where a member has its data. */

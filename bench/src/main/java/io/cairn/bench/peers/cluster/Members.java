@@ -23,6 +23,14 @@ interface Members extends AutoCloseable {
         return false;
     }
 
+    /** Members in processes of their own: whether they are to leave the cores to others. */
+    default void resting(final boolean isResting) {
+    }
+
+    /** Keeps the client connected to resting members. Called many times a second by another thread, which then owns the client. */
+    default void keepAlive() {
+    }
+
     /** Why the last command that failed did, in words; empty where none has. */
     String lastFailure();
 

@@ -21,7 +21,8 @@ final class OrderedState implements AutoCloseable {
     private static final int PAGES_MAX = 1 << 24;
     private static final int REPLY_BYTES = 256;
 
-    private final PageArena arena = new PageArena(new AnonymousExtentSource(false), PAGE_BYTES, PageArena.EXTENT_PAGES_DEFAULT, PAGES_MAX);
+    /** With huge pages, as Cairn has by default. */
+    private final PageArena arena = new PageArena(new AnonymousExtentSource(true), PAGE_BYTES, PageArena.EXTENT_PAGES_DEFAULT, PAGES_MAX);
     private final Tables tables = new Tables(arena);
     private final KeyValueStateMachine machine = new KeyValueStateMachine();
     private final LogEntry entry = new LogEntry();

@@ -52,6 +52,11 @@ final class ProcessMembers implements Members {
     }
 
     @Override
+    public void keepAlive() {
+        cluster.client().doWork();
+    }
+
+    @Override
     public String lastFailure() {
         return CairnMembers.explain(target);
     }

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The service workload against three member processes with fsync, through one client that all threads share. Each turn starts and loads a new
- * cluster, and warms it up with the two mixes.
+ * The service workload against three member processes with fsync, through one client that all threads share. The first turn starts and loads the
+ * cluster and warms it up with the two mixes; between turns it is idle.
  */
 public final class ClusterServicePeer implements Peer {
     private static final int READ_MOSTLY_THREADS = 16;
@@ -19,6 +19,7 @@ public final class ClusterServicePeer implements Peer {
 
     private final String name;
     private final SharedStore store;
+    private boolean isWarm;
 
     private ClusterServicePeer(final String name, final SharedStore store) {
         this.name = name;
@@ -62,6 +63,7 @@ public final class ClusterServicePeer implements Peer {
 
     @Override
     public void open(final Turn turn) throws Exception {
+        isWarm = false;
         store.open(turn.directory(), true);
         ServicePeer.load(store, turn.plan().keys(), turn.plan().seed());
     }
@@ -69,7 +71,10 @@ public final class ClusterServicePeer implements Peer {
     @Override
     public List<Result> measure(final Turn turn) throws InterruptedException {
         final PeersPlan plan = turn.plan();
-        runMixes(newLoad(plan, 0, 1 + plan.compileNs() / 2));
+        if (!isWarm) {
+            runMixes(newLoad(plan, 0, 1 + plan.compileNs() / 2));
+            isWarm = true;
+        }
         final ServiceLoad load = newLoad(plan, plan.warmUpNs(), plan.durationNs());
         final List<Result> results = new ArrayList<>(load.run(Workload.PUT_FSYNC, 1, true));
         results.addAll(load.run(Workload.GET, 1, true));
@@ -85,6 +90,11 @@ public final class ClusterServicePeer implements Peer {
         final List<Result> results = new ArrayList<>(load.run(Workload.MIX, READ_MOSTLY_THREADS, true));
         results.addAll(load.run(Workload.MIX_FSYNC, MIXED_THREADS, true));
         return results;
+    }
+
+    @Override
+    public boolean rest() {
+        return true;
     }
 
     @Override

@@ -1,0 +1,40 @@
+package io.cairn.bench.peers.cluster;
+
+import org.agrona.concurrent.IdleStrategy;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Yields like Agrona's {@code YieldingIdleStrategy}, but sleeps while another product is measured. Any thread.
+ */
+final class YieldUnlessResting implements IdleStrategy {
+    private static final long SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private volatile boolean isResting;
+
+    void resting(final boolean value) {
+        isResting = value;
+    }
+
+    @Override
+    public void idle(final int workCount) {
+        if (workCount <= 0) {
+            idle();
+        }
+    }
+
+    @Override
+    public void idle() {
+        if (isResting) {
+            LockSupport.parkNanos(SLEEP_NS);
+        } else {
+            Thread.yield();
+        }
+    }
+
+    @Override
+    public void reset() {
+        // It has no state between calls.
+    }
+}
