@@ -49,6 +49,7 @@ public final class SegmentAllocator implements Agent {
     private static final int SLICE_LENGTH = IoBudget.SLICE_BYTES_MIN;
     private static final int REST_SHARE = 3;
     private static final long REST_MAX_NS = 5_000_000L;
+    private static final long REST_AHEAD_NS = 20_000_000L;
     private static final long PARK_BUSY_NS = 5_000_000L;
     private static final long PARK_PINNED_NS = 200_000_000L;
     private static final long PARK_IDLE_NS = 1_000_000_000L;
@@ -78,6 +79,8 @@ public final class SegmentAllocator implements Agent {
     private int touchedUntil;
     private long sliceStartNs;
     private long unsyncedBytes;
+    /** Of the segment in preparation. */
+    private long preparedBytes;
     private long parkedAtIndex;
     private boolean diskFull;
     private int fullCycles;
@@ -348,6 +351,7 @@ public final class SegmentAllocator implements Agent {
 
     private int prepareOne() {
         sliceStartNs = System.nanoTime();
+        preparedBytes = 0;
         final Segment segment;
         if (!pool.isEmpty()) {
             final Segment old = pool.poll();
@@ -378,7 +382,10 @@ public final class SegmentAllocator implements Agent {
             file.allocate(context.segmentBytes());
             region = file.map(0, context.segmentBytes(), true);
             region.advise(Advice.RANDOM);
-            dirty(file, region);
+            if (!isTouching || !context.acknowledgesUnforced()) {
+                // Written blocks make each fsync cheaper. Where no commit waits for one, that is not worth writing the segment twice.
+                dirty(file, region);
+            }
             final Segment segment = new Segment(file, region, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
             region.advise(Advice.DONT_NEED);
@@ -405,6 +412,7 @@ public final class SegmentAllocator implements Agent {
 
     private void endSlice(final StorageFile file, final MappedRegion region) {
         unsyncedBytes += SLICE_LENGTH;
+        preparedBytes += SLICE_LENGTH;
         if (isKeptClean && unsyncedBytes + SLICE_LENGTH > budget.sliceBytes() && !closing && !isUrgent()) {
             unsyncedBytes = 0;
             region.advise(Advice.DONT_NEED);
@@ -416,7 +424,8 @@ public final class SegmentAllocator implements Agent {
     /**
      * Between two slices of a segment that nobody waits for yet: three times as long as the slice took, so that whoever shares the core is kept
      * waiting for a slice and not for a segment. Members that share a machine and a log's pace prepare theirs at the same moment. Longer where
-     * the {@link IoBudget} asks for it.
+     * the {@link IoBudget} asks for it, and longer still while commits wait for the log and this work is ahead of the appender: spread over the time
+     * that a segment lasts, it causes no burst of load.
      */
     private void rest() {
         if (!context.isPreparingGently() || closing || isUrgent()) {
@@ -427,8 +436,15 @@ public final class SegmentAllocator implements Agent {
         }
         cursors.touchAhead();
         final long nowNs = System.nanoTime();
-        LockSupport.parkNanos(Math.max(budget.charge(sliceStartNs, nowNs), Math.min(REST_MAX_NS, REST_SHARE * (nowNs - sliceStartNs))));
+        final long pauseNs = budget.charge(sliceStartNs, nowNs);
+        final long restNs = pauseNs > 0 && isAhead() ? REST_AHEAD_NS : Math.min(REST_MAX_NS, REST_SHARE * (nowNs - sliceStartNs));
+        LockSupport.parkNanos(Math.max(pauseNs, restNs));
         sliceStartNs = System.nanoTime();
+    }
+
+    /** Another segment is ready, and more of this one is prepared than the appender has filled of its own. */
+    private boolean isAhead() {
+        return !ready.isEmpty() && appender != null && preparedBytes > appender.touchSegment().publishedEnd();
     }
 
     /** Nothing is prepared, and the appender has no segment or is in the second half of the one it has. */
