@@ -67,6 +67,8 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
 
     private static final long TIDY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** While the log grows and nothing is due: each wake-up takes a core from the agents that commands pass. */
+    private static final long PARK_LOADED_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long PARK_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(125);
 
     private final SnapshotStore store;
@@ -177,7 +179,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         compaction = new Compaction(storage, policy, release);
         pace = transfers == null || !settings.backgroundThreads() || transferBytesPerSecond == 0 ? null :
             new InstallPace(transferBytesPerSecond, nanoClock, transfers.receiver()::whileBusy);
-        park = new BackgroundPark(log, PARK_BUSY_NS, PARK_IDLE_NS);
+        park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
         final boolean isYielding = settings.backgroundThreads() && configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE) != 0 &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
         pause = new BudgetPause(isYielding ? log.ioBudget() : null, nanoClock);
@@ -277,7 +279,8 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         final boolean isBusy = state != State.IDLE || isIncomplete || hasTransferred || transfers != null && transfers.isActive() ||
             storage.snapshotRemoval().isFreeing() || store.upkeep().isMerging() || compaction.isRunning();
         hasTransferred = false;
-        return pause.limit(park.nextNs(isBusy));
+        final long parkNs = park.nextNs(isBusy);
+        return pause.limit(isBusy ? PARK_BUSY_NS : parkNs);
     }
 
     @Override
