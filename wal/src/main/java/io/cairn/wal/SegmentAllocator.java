@@ -38,6 +38,9 @@ import java.util.concurrent.locks.LockSupport;
  * <p>
  * Not so where commits wait for fsyncs: each would wait for the dirty segment to be written. There it is synced slice by slice within the
  * {@link IoBudget}, unless the appender is about to need it, and stays clean until it is touched.
+ * <p>
+ * A member whose log is filling fast leaves the rest of a fresh segment allocated but unwritten, which reads as zeros too. Each of its fsyncs covers
+ * many records then, so writing the file system's metadata with them costs less than writing every segment twice.
  */
 public final class SegmentAllocator implements Agent {
     static final int RETIRED_CAPACITY = 1024;
@@ -50,6 +53,8 @@ public final class SegmentAllocator implements Agent {
     private static final int REST_SHARE = 3;
     private static final long REST_MAX_NS = 5_000_000L;
     private static final long REST_AHEAD_NS = 20_000_000L;
+    /** A log that grows by 4 MB a second is filling fast. */
+    private static final long FAST_NS_PER_BYTE = 250;
     private static final long PARK_BUSY_NS = 5_000_000L;
     private static final long PARK_PINNED_NS = 200_000_000L;
     private static final long PARK_IDLE_NS = 1_000_000_000L;
@@ -74,6 +79,7 @@ public final class SegmentAllocator implements Agent {
     private final AppendAlarm alarm = new AppendAlarm();
     private final boolean isTouching;
     private final boolean isKeptClean;
+    private final boolean isZeroingOptional;
     private LogAppender appender;
     private Segment touched;
     private int touchedUntil;
@@ -104,6 +110,7 @@ public final class SegmentAllocator implements Agent {
         ready = new OneToOneConcurrentArrayQueue<>(Math.max(2, context.segmentsAhead()));
         isTouching = context.preTouchPages() > 0 && context.forceMethod() == ForceMethod.MSYNC_RANGE;
         isKeptClean = context.isPreparingGently() && !context.acknowledgesUnforced();
+        isZeroingOptional = isKeptClean && !context.singleMember() && context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 
     synchronized void follow(final LogAppender logAppender) {
@@ -401,13 +408,20 @@ public final class SegmentAllocator implements Agent {
     }
 
     private void dirty(final StorageFile file, final MappedRegion region) {
-        for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
+        final Segment tail = isZeroingOptional && appender != null ? appender.touchSegment() : null;
+        final int startEnd = tail == null ? 0 : tail.publishedEnd();
+        final long startNs = System.nanoTime();
+        for (int at = 0; at < context.segmentBytes() && !isFillingFast(tail, startEnd, startNs); at += SLICE_LENGTH) {
             final int until = Math.min(context.segmentBytes(), at + SLICE_LENGTH);
             if (!region.populate(at, until - at)) {
                 touchPages(region.buffer().addressOffset(), at, until);
             }
             endSlice(file, region);
         }
+    }
+
+    private static boolean isFillingFast(final Segment tail, final int startEnd, final long startNs) {
+        return tail != null && tail.publishedEnd() - startEnd > SLICE_LENGTH + (System.nanoTime() - startNs) / FAST_NS_PER_BYTE;
     }
 
     private void endSlice(final StorageFile file, final MappedRegion region) {
