@@ -43,16 +43,16 @@ final class ElectionCommand implements Callable<Integer> {
     private long members;
 
     @Option(names = "--kills", paramLabel = "N", defaultValue = "10", converter = Converters.Count.class,
-        description = "Leaders to kill (default: ${DEFAULT-VALUE}).")
+        description = "Leaders to kill for each signal and number of stores (default: ${DEFAULT-VALUE}).")
     private long kills;
 
-    @Option(names = "--signal", paramLabel = "NAME", defaultValue = "kill",
-        description = "Signal for the leader: kill, stop (it freezes) or term (it transfers leadership) (default: ${DEFAULT-VALUE}).")
-    private LeaderKills.Signal signal;
+    @Option(names = "--signal", paramLabel = "NAME", defaultValue = "kill", split = ",",
+        description = "Signals for the leader: kill, stop (it freezes) or term (it transfers leadership) (default: ${DEFAULT-VALUE}).")
+    private List<LeaderKills.Signal> signals;
 
-    @Option(names = "--stores", paramLabel = "N", defaultValue = "1", converter = Converters.Count.class,
-        description = "Stores of the client, each with one write in flight, up to " + STORES_MAX + " (default: ${DEFAULT-VALUE}).")
-    private long stores;
+    @Option(names = "--stores", paramLabel = "N", defaultValue = "1", split = ",", converter = Converters.Count.class,
+        description = "Numbers of stores, each with one write in flight, up to " + STORES_MAX + " (default: ${DEFAULT-VALUE}).")
+    private List<Long> stores;
 
     @Option(names = "--profile", paramLabel = "NAME", defaultValue = "balanced", description = "Profile of the members (default: ${DEFAULT-VALUE}).")
     private String profile;
@@ -68,7 +68,7 @@ final class ElectionCommand implements Callable<Integer> {
         description = "Data directory of the members, kept afterwards; by default a temporary directory.")
     private Path dataDirectory;
 
-    @Option(names = "--json", paramLabel = "FILE", description = "Write the figures as JSON.")
+    @Option(names = "--json", paramLabel = "FILE", description = "Write the figures as JSON: an object, or an array for several signals or numbers.")
     private Path json;
 
     private final Progress progress = new Progress();
@@ -77,14 +77,18 @@ final class ElectionCommand implements Callable<Integer> {
     public Integer call() {
         DataOptions.require(spec.commandLine(), members >= 2 && members <= MEMBERS_MAX, "--members " + members + " is outside 2 to " + MEMBERS_MAX);
         DataOptions.require(spec.commandLine(), kills >= 1, "--kills " + kills + " is none");
-        DataOptions.require(spec.commandLine(), stores <= STORES_MAX, "--stores " + stores + " is more than " + STORES_MAX);
+        DataOptions.require(spec.commandLine(), !signals.isEmpty() && !stores.isEmpty(), "--signal and --stores each need a value");
+        stores.forEach(count -> DataOptions.require(spec.commandLine(), count <= STORES_MAX, "--stores " + count + " is more than " + STORES_MAX));
         final List<String> arguments = new ArrayList<>(List.of("--profile", profile));
         overrides.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            final LeaderKills.Plan plan = new LeaderKills.Plan((int) members, (int) kills, signal, (int) stores, directory.path(), arguments, seed);
-            final List<LeaderKills.Kill> done = new LeaderKills(plan, progress::say).run();
-            progress.done();
-            write(done);
+            final LeaderKills.Plan plan = new LeaderKills.Plan(
+                (int) members, (int) kills, signals, stores.stream().map(Long::intValue).toList(), directory.path(), arguments, seed);
+            final List<Map<String, Object>> documents = new ArrayList<>();
+            new LeaderKills(plan, progress::say).run(series -> documents.add(print(series)));
+            if (json != null) {
+                Files.writeString(json, Json.write(documents.size() == 1 ? documents.get(0) : documents));
+            }
             return 0;
         } catch (final IOException ex) {
             throw new BenchException("the figures cannot be written: " + Failures.reason(ex), ex);
@@ -95,32 +99,34 @@ final class ElectionCommand implements Callable<Integer> {
         }
     }
 
-    private void write(final List<LeaderKills.Kill> done) throws IOException {
+    /** Returns the same figures for the JSON file. */
+    private Map<String, Object> print(final LeaderKills.Series series) {
+        final List<LeaderKills.Kill> done = series.kills();
+        final LeaderKills.Signal signal = series.signal();
         final long[] led = done.stream().mapToLong(LeaderKills.Kill::ledNs).sorted().toArray();
         final long[] silent = done.stream().mapToLong(LeaderKills.Kill::silentNs).sorted().toArray();
         final long[] resumed = done.stream().mapToLong(LeaderKills.Kill::resumedNs).sorted().toArray();
+        progress.done();
         final PrintWriter out = spec.commandLine().getOut();
         out.println(members + " members, profile " + profile + (overrides.isEmpty() ? "" : " " + overrides) + ", " + done.size() + " leaders killed"
-            + (signal == LeaderKills.Signal.KILL ? "" : " (SIG" + signal + ")") + (stores == 1 ? "" : ", " + stores + " stores"));
+            + (signal == LeaderKills.Signal.KILL ? "" : " (SIG" + signal + ")") + (series.stores() == 1 ? "" : ", " + series.stores() + " stores"));
         out.println("until another leads:           " + line(led));
         out.println("without an acknowledged write: " + line(silent));
         out.println("from the election to a write:  " + line(resumed));
         out.flush();
-        if (json != null) {
-            final Map<String, Object> document = new LinkedHashMap<>();
-            document.put("schemaVersion", 1L);
-            document.put("command", "election");
-            document.put("profile", profile);
-            document.put("configuration", overrides);
-            document.put("members", members);
-            document.put("kills", (long) done.size());
-            document.put("signal", signal.name().toLowerCase(Locale.ROOT));
-            document.put("stores", stores);
-            document.put("ledNs", figures(led));
-            document.put("silentNs", figures(silent));
-            document.put("resumedNs", figures(resumed));
-            Files.writeString(json, Json.write(document));
-        }
+        final Map<String, Object> document = new LinkedHashMap<>();
+        document.put("schemaVersion", 1L);
+        document.put("command", "election");
+        document.put("profile", profile);
+        document.put("configuration", overrides);
+        document.put("members", members);
+        document.put("kills", (long) done.size());
+        document.put("signal", signal.name().toLowerCase(Locale.ROOT));
+        document.put("stores", (long) series.stores());
+        document.put("ledNs", figures(led));
+        document.put("silentNs", figures(silent));
+        document.put("resumedNs", figures(resumed));
+        return document;
     }
 
     private static String line(final long[] sorted) {

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
 
 /**
  * Kills, freezes or stops the leader of a cluster of processes again and again, while a client writes, and takes the time: until another member
- * leads, and for how long writes were not acknowledged. The member is started again, and has caught up, before the next one is signalled.
+ * leads, and for how long writes were not acknowledged. The member is continued or started again, and has caught up, before the next signal.
  *
  * <p>The client writes in rounds: each of its stores increments its own counter, and a round ends when all are answered. A wrong count fails the run.
  */
@@ -40,6 +41,7 @@ public final class LeaderKills {
     private static final Duration PATIENCE = Duration.ofMillis(500);
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long CALM_MS = 1_000;
+    private static final long PACE_MS = 100;
     private static final int SPREAD_MS = 500;
     private static final long LAG_MAX = 1_000;
 
@@ -50,6 +52,10 @@ public final class LeaderKills {
     /** When the rounds ended, while a failover is watched; else null. */
     private volatile Queue<Long> roundEndsNs;
     private volatile long rounds;
+    /** How many of the stores take part in a round. */
+    private volatile int activeStores;
+    /** While a member starts and catches up, the writer pauses between rounds. */
+    private volatile boolean isPaced = true;
     private CompletableFuture<Void> writer;
 
     /** How the leader is lost. */
@@ -66,14 +72,24 @@ public final class LeaderKills {
      * What is to be measured.
      *
      * @param members   of the cluster.
-     * @param kills     of leaders.
-     * @param signal    that each of them gets.
-     * @param stores    of the client.
+     * @param kills     of leaders, for each signal and number of stores.
+     * @param signals   that leaders get.
+     * @param stores    numbers of stores that write.
      * @param directory gets the members' data.
      * @param arguments of {@code node}.
      * @param seed      of the moments of the kills.
      */
-    public record Plan(int members, int kills, Signal signal, int stores, Path directory, List<String> arguments, long seed) {
+    public record Plan(int members, int kills, List<Signal> signals, List<Integer> stores, Path directory, List<String> arguments, long seed) {
+    }
+
+    /**
+     * The leaders that were lost in the same way.
+     *
+     * @param signal that each of them got.
+     * @param stores that wrote.
+     * @param kills  one for each leader.
+     */
+    public record Series(Signal signal, int stores, List<Kill> kills) {
     }
 
     /**
@@ -101,39 +117,46 @@ public final class LeaderKills {
     /**
      * Does it.
      *
-     * @return one element for each kill.
+     * @param results gets a series for each signal and number of stores, as soon as it is complete.
      */
-    public List<Kill> run() {
-        final List<Kill> kills = new ArrayList<>();
+    public void run(final Consumer<Series> results) {
         try (MemberProcesses processes = MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), List.of(), false, READY_NS);
             CairnClient client = CairnClient.connect(new CairnClientContext().cluster(processes.endpoints()).timeout(Duration.ofNanos(READY_NS)));
             CairnClient observer = CairnClient.unconnected(new CairnClientContext().cluster(processes.endpoints()).timeout(PATIENCE))) {
+            activeStores = plan.stores().get(0);
             writer = CompletableFuture.runAsync(() -> write(client), task -> {
                 final Thread thread = new Thread(task, "writer");
                 thread.setDaemon(true);
                 thread.start();
             });
-            for (int i = 0; i < plan.kills(); i++) {
-                progress.accept("leader " + (i + 1) + " of " + plan.kills() + ", " + rounds * plan.stores() + " writes");
-                kills.add(killLeader(processes, observer));
+            for (final Signal signal : plan.signals()) {
+                for (final int stores : plan.stores()) {
+                    activeStores = stores;
+                    final List<Kill> kills = new ArrayList<>();
+                    for (int i = 0; i < plan.kills(); i++) {
+                        progress.accept("SIG" + signal + ", " + stores + " writing: leader " + (i + 1) + " of " + plan.kills());
+                        kills.add(killLeader(processes, observer, signal));
+                    }
+                    results.accept(new Series(signal, stores, kills));
+                }
             }
             isStopping = true;
             await("the writer to stop", writer::isDone);
         }
-        return kills;
     }
 
     /** Closing the client closes its stores. */
     private void write(final CairnClient client) {
-        final List<KeyValueStore> stores = Stream.generate(client::keyValueStore).limit(plan.stores()).toList();
+        final List<KeyValueStore> stores = Stream.generate(client::keyValueStore).limit(Collections.max(plan.stores())).toList();
         final long run = System.currentTimeMillis();
-        final List<byte[]> keys = IntStream.range(0, plan.stores()).mapToObj(i -> (run + "/" + i).getBytes(StandardCharsets.US_ASCII)).toList();
+        final List<byte[]> keys = IntStream.range(0, stores.size()).mapToObj(i -> (run + "/" + i).getBytes(StandardCharsets.US_ASCII)).toList();
+        final long[] increments = new long[stores.size()];
         while (!isStopping) {
             final List<CompletableFuture<Long>> counts =
-                IntStream.range(0, plan.stores()).mapToObj(i -> stores.get(i).incrementAsync(keys.get(i), 1)).toList();
-            for (final CompletableFuture<Long> count : counts) {
-                if (count.join() != rounds + 1) {
-                    throw new IllegalStateException("a counter is " + count.join() + " after " + (rounds + 1) + " increments");
+                IntStream.range(0, activeStores).mapToObj(i -> stores.get(i).incrementAsync(keys.get(i), 1)).toList();
+            for (int i = 0; i < counts.size(); i++) {
+                if (counts.get(i).join() != ++increments[i]) {
+                    throw new IllegalStateException("a counter is " + counts.get(i).join() + " after " + increments[i] + " increments");
                 }
             }
             final Queue<Long> endsNs = roundEndsNs;
@@ -141,10 +164,13 @@ public final class LeaderKills {
                 endsNs.add(System.nanoTime());
             }
             rounds = rounds + 1;
+            if (isPaced) {
+                park(PACE_MS);
+            }
         }
     }
 
-    private Kill killLeader(final MemberProcesses processes, final CairnClient observer) {
+    private Kill killLeader(final MemberProcesses processes, final CairnClient observer, final Signal signal) {
         awaitCalm(processes, observer);
         park(random.nextInt(SPREAD_MS));
         final MemberProcess leader = processes.members().get(awaitLeader(processes, 0));
@@ -152,7 +178,7 @@ public final class LeaderKills {
         roundEndsNs = endsNs;
         final long signalledMs = System.currentTimeMillis();
         final long signalledNs = System.nanoTime();
-        switch (plan.signal()) {
+        switch (signal) {
             case KILL -> leader.kill();
             case STOP -> leader.pause();
             default -> leader.terminate();
@@ -161,9 +187,13 @@ public final class LeaderKills {
         final long before = rounds;
         await("a write after the election", () -> rounds > before + 1);
         roundEndsNs = null;
-        leader.close();
-        leader.start();
-        leader.awaitReady(READY_NS);
+        isPaced = true;
+        if (signal == Signal.STOP) {
+            leader.resume();
+        } else {
+            leader.start();
+            leader.awaitReady(READY_NS);
+        }
         return figures(signalledNs, TimeUnit.MILLISECONDS.toNanos(electedMs - signalledMs), endsNs);
     }
 
@@ -214,8 +244,9 @@ public final class LeaderKills {
                 furthest = Math.max(furthest, status.appliedIndex());
                 least = Math.min(least, status.appliedIndex());
             }
-            return hasLeader && furthest - least < LAG_MAX + 10L * plan.stores();
+            return hasLeader && furthest - least < LAG_MAX + 10L * activeStores;
         });
+        isPaced = false;
         final long before = rounds;
         park(CALM_MS);
         await("writes", () -> rounds > before);

@@ -177,7 +177,7 @@ final class CommandLinesTest {
     @Tag("full")
     @Timeout(240)
     void shouldTimeAFailoverAfterTheLeaderFreezes() {
-        assertEquals(0, run("election", "--kills", "1", "--signal", "stop", "--stores", "20", "--profile", "small"), err::toString);
+        assertEquals(0, run("election", "--kills", "1", "--signal", "stop", "--stores", "1,20", "--profile", "small"), err::toString);
         assertTrue(out.toString().contains("(SIGSTOP), 20 stores"), out::toString);
         assertTrue(out.toString().contains("from the election to a write:"), out::toString);
     }
