@@ -139,7 +139,7 @@ final class MembershipController {
         }
         if (!isBelongingRequested && founding == null && heardClusterId != 0) {
             isBelongingRequested = true;
-            syncerRequests.requestBelonging(ConfigurationCodec.encode(configurations.current().withClusterId(heardClusterId)));
+            syncerRequests.bootstrap.submit(ConfigurationCodec.encode(configurations.current().withClusterId(heardClusterId)));
         }
         return false;
     }
@@ -176,7 +176,7 @@ final class MembershipController {
             return 1;
         }
         if (founding != null) {
-            if (!syncerRequests.isFoundingStored()) {
+            if (!syncerRequests.bootstrap.isDone()) {
                 return 0;
             }
             founder.accept(founding);
@@ -185,7 +185,7 @@ final class MembershipController {
             return 1;
         }
         if (isBelongingRequested && configurations.belongsTo() == 0) {
-            if (!syncerRequests.isFoundingStored()) {
+            if (!syncerRequests.bootstrap.isDone()) {
                 return 0;
             }
             configurations.belongTo(heardClusterId);

@@ -89,7 +89,7 @@ final class Repairer {
         receivedIndex = message.logIndex;
         receivedCount = core.repair().provedCount(records.count());
         writing = true;
-        syncerRequests.requestRepair(received, receivedIndex, receivedCount, length);
+        syncerRequests.repair.submit(new SyncerRequests.Repair(received, receivedIndex, receivedCount, length));
     }
 
     /**
@@ -100,17 +100,17 @@ final class Repairer {
     int pursue() {
         if (core.repair().isEndFound() && !endRequested) {
             endRequested = true;
-            syncerRequests.requestEndFound();
+            syncerRequests.endFound.submit(null);
         }
-        if (endRequested && syncerRequests.isEndFoundStored()) {
+        if (endRequested && syncerRequests.endFound.isDone()) {
             endRequested = false;
             core.repair().endLost(false);
         }
-        if (!writing || !syncerRequests.isRepaired() || core.isBusy()) {
+        if (!writing || !syncerRequests.repair.isDone() || core.isBusy()) {
             return Outcome.IGNORED;
         }
         writing = false;
-        final int written = syncerRequests.repairedCount();
+        final int written = syncerRequests.repair.result().count();
         int at = 0;
         for (int i = 0; i < written; i++) {
             final int length = received.getInt(at) - RecordDescriptor.HEADER_LENGTH;
@@ -121,7 +121,7 @@ final class Repairer {
             at += RecordDescriptor.alignedLength(length);
         }
         counts.repairedRecords.set(counts.repairedRecords.getPlain() + written);
-        return core.repair().onWritten(syncerRequests.repairResult() == LogRepair.MISMATCH);
+        return core.repair().onWritten(syncerRequests.repair.result().result() == LogRepair.MISMATCH);
     }
 
     private void onConfiguration(final long index, final int at, final int length) {

@@ -164,7 +164,7 @@ public final class Replicator implements Transport.Receiver {
     public int receive() {
         int work = transport.doWork();
         bulkCount += work > BULK_WORK ? 1 : 0;
-        if (truncationRequested && syncerRequests.isTruncated()) {
+        if (truncationRequested && syncerRequests.truncation.isDone()) {
             truncationRequested = false;
             onTruncated();
             work++;
@@ -345,7 +345,7 @@ public final class Replicator implements Transport.Receiver {
         releaseCursors();
         unapplied.refuse(from, core.lastIndex());
         truncationRequested = true;
-        syncerRequests.requestTruncate(from);
+        syncerRequests.truncation.submit(from);
     }
 
     private void onTruncated() {

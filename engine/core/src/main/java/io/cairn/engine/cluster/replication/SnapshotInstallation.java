@@ -119,7 +119,7 @@ public final class SnapshotInstallation {
             return finish(next);
         }
         if (resetRequested) {
-            if (!syncerRequests.isReset()) {
+            if (!syncerRequests.reset.isDone()) {
                 return 0;
             }
             resetRequested = false;
@@ -129,7 +129,7 @@ public final class SnapshotInstallation {
             unapplied.refuse(handover.appliedBefore() + 1, log.lastIndex());
             replicator.releaseCursors();
             resetRequested = true;
-            syncerRequests.requestReset(next.index(), next.term(), next.chain());
+            syncerRequests.reset.submit(new SyncerRequests.LastIncluded(next.index(), next.term(), next.chain()));
             return 1;
         }
         final long position = log.appendedPosition();

@@ -96,16 +96,16 @@ public final class ClockKeeper {
     private void ask(final long offsetMs) {
         isAsked = true;
         askedMs = offsetMs;
-        requests.requestClock(offsetMs);
+        requests.clock.submit(offsetMs);
     }
 
     /** A disk that does not take it is no reason to stop: whoever needs the disk more says what is wrong with it. */
     private void takeAnswer(final long nowNs) {
-        if (!isAsked || !requests.isClockDone()) {
+        if (!isAsked || !requests.clock.isDone()) {
             return;
         }
         isAsked = false;
-        isFailed = !requests.isClockStored();
+        isFailed = !requests.clock.result();
         failures = isFailed ? failures + 1 : 0;
         notBeforeNs = nowNs + RETRY_NS;
         if (isForgetting) {

@@ -345,13 +345,13 @@ public final class SequencerAgent implements Agent {
 
     private int pursuePromise() {
         if (!promiseRequested) {
-            syncerRequests.requestPromise(core.term(), core.vote());
+            syncerRequests.hardState.submit(new SyncerRequests.HardState(core.term(), core.vote()));
             promiseRequested = true;
             return 1;
         }
-        if (syncerRequests.isPromiseStored()) {
+        if (syncerRequests.hardState.isDone()) {
             promiseRequested = false;
-            core.onPromiseStored(syncerRequests.promiseTerm(), syncerRequests.promiseVote());
+            core.onPromiseStored(syncerRequests.hardState.request().term(), syncerRequests.hardState.request().vote());
             return 1;
         }
         return 0;

@@ -9,6 +9,7 @@ import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.BackgroundPark;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.RequestSlot;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.wal.LogRepair;
@@ -16,6 +17,7 @@ import io.cairn.wal.StableStore;
 import io.cairn.wal.WalException;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.IoBudget;
+import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
@@ -88,29 +90,22 @@ public final class SyncerAgent implements Agent {
     @Override
     public int doWork() {
         int work = 0;
-        if (requests.isPromiseDue()) {
-            stableStore.store(requests.promiseTerm(), requests.promiseVote());
-            requests.promiseStored();
-            sequencerWakeup.signal();
-            work++;
+        if (requests.hardState.isDue()) {
+            stableStore.store(requests.hardState.request().term(), requests.hardState.request().vote());
+            work += complete(requests.hardState);
         }
-        if (requests.isTruncationDue()) {
-            log.truncateSuffix(requests.truncateFrom());
-            requests.truncated();
-            sequencerWakeup.signal();
-            work++;
+        if (requests.truncation.isDue()) {
+            log.truncateSuffix(requests.truncation.request());
+            work += complete(requests.truncation);
         }
-        if (requests.isResetDue()) {
-            log.reset(requests.resetIndex(), requests.resetTerm(), requests.resetChain());
-            requests.wasReset();
-            sequencerWakeup.signal();
-            work++;
+        if (requests.reset.isDue()) {
+            final SyncerRequests.LastIncluded last = requests.reset.request();
+            log.reset(last.index(), last.term(), last.chain());
+            work += complete(requests.reset);
         }
-        if (requests.isFoundingDue()) {
-            foundingFile.write(requests.foundingToStore());
-            requests.foundingStored();
-            sequencerWakeup.signal();
-            work++;
+        if (requests.bootstrap.isDue()) {
+            foundingFile.write(requests.bootstrap.request());
+            work += complete(requests.bootstrap);
         }
         if (requests.storeClock(clockFile)) {
             sequencerWakeup.signal();
@@ -168,18 +163,37 @@ public final class SyncerAgent implements Agent {
             }
             work++;
         }
-        if (requests.repair(repairs)) {
+        if (requests.repair.isDue()) {
+            requests.repair.complete(repair(requests.repair.request()));
             work++;
         }
-        if (requests.isEndFoundDue()) {
+        if (requests.endFound.isDue()) {
             repairs.endFound();
-            requests.endFoundStored();
+            requests.endFound.complete(null);
             work++;
         }
         if (work > 0) {
             sequencerWakeup.signal();
         }
         return work;
+    }
+
+    private SyncerRequests.Repaired repair(final SyncerRequests.Repair request) {
+        int at = 0;
+        int done = 0;
+        int result = LogRepair.REPAIRED;
+        while (done < request.count() && result == LogRepair.REPAIRED) {
+            result = repairs.repair(request.index() + done, request.records(), at, request.length() - at);
+            at += RecordDescriptor.alignedLength(request.records().getInt(at) - RecordDescriptor.HEADER_LENGTH);
+            done += result == LogRepair.REPAIRED ? 1 : 0;
+        }
+        return new SyncerRequests.Repaired(done, result);
+    }
+
+    private int complete(final RequestSlot<?, Void> slot) {
+        slot.complete(null);
+        sequencerWakeup.signal();
+        return 1;
     }
 
     private boolean isForceDue() {
