@@ -20,6 +20,7 @@ import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.rpc.client.RemoteAgent;
 import io.cairn.engine.rpc.client.RemoteSettings;
 import io.cairn.engine.rpc.protocol.AdminCodec;
+import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
@@ -358,7 +359,7 @@ public final class CairnClient implements AutoCloseable {
             final CompletableFuture<byte[]> found = new CompletableFuture<>();
             final CompletableFuture<?>[] asked = agent.targets().stream()
                 .map(target -> agent.ask(target, ClientMessage.TO_ENGINE, request, Math.min(timeoutNs, PROBE_NS)).handle((answer, failure) -> {
-                    if (answer != null && answer.length == StorageEngine.DIGEST_ANSWER_LENGTH && answer[0] != 0) {
+                    if (answer != null && answer.length == AdminFrames.DIGEST_ANSWER_LENGTH && answer[0] != 0) {
                         found.complete(answer);
                     }
                     return null;

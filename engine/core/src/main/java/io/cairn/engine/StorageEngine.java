@@ -35,6 +35,7 @@ import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.rpc.server.AdminServer;
 import io.cairn.engine.rpc.server.ChangeService;
 import io.cairn.engine.rpc.server.CompactionService;
+import io.cairn.engine.rpc.server.DigestService;
 import io.cairn.engine.rpc.server.VersionService;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
@@ -43,9 +44,7 @@ import io.cairn.fsm.StateDigest;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +52,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -76,9 +74,6 @@ import java.util.stream.Stream;
  * stops the engine: requests answer {@link ReplyStatus#CLOSED}, {@link #failure()} gives the cause, and acknowledged writes are safe.
  */
 public final class StorageEngine implements AutoCloseable {
-    /** Whether the member leads, index, digest. */
-    static final int DIGEST_ANSWER_LENGTH = 1 + 2 * Long.BYTES;
-
     private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long CATCH_UP_PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
@@ -90,15 +85,12 @@ public final class StorageEngine implements AutoCloseable {
     private final ClusterNetwork network;
     private final EngineFailure failure;
     private final AdminServer administration;
-    private final ChangeService changeService;
-    private final VersionService versionService;
     private final NodeSource backupSource;
     private final StoreGroup stores;
-    private final AtomicBoolean digesting = new AtomicBoolean();
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean launched;
     private volatile boolean closed;
-    /** Until everything is given back. */
+    /** Counted down when close has released everything. */
     private final CountDownLatch open = new CountDownLatch(1);
 
     private StorageEngine(final NodeSettings settings, final ClusterContext cluster) {
@@ -143,19 +135,15 @@ public final class StorageEngine implements AutoCloseable {
         monitor = openedMonitor;
         events = openedEvents;
         network = openedNetwork;
-        changeService = new ChangeService(
-            storage.log()::newCursor,
-            pipeline.positions(),
-            EngineContext.KEY_VALUE.equals(storage.machineName()),
-            configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM));
         backupSource = new NodeSource(settings, pipeline);
-        versionService = new VersionService(
-            this::viewForOthers,
-            leastIndex -> BackupSession.open(backupSource, leastIndex, NodeSource::park),
-            pipeline::appliedIndex);
         administration = new AdminServer(
-            pipeline.control(), pipeline::takeSnapshot, new CompactionService(pipeline::compact, pipeline::compactionStatus),
-            changeService, versionService);
+            pipeline.control(),
+            pipeline::takeSnapshot,
+            new CompactionService(pipeline::compact, pipeline::compactionStatus),
+            new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, pipeline::isLeader),
+            new ChangeService(storage.log()::newCursor, pipeline.positions(), EngineContext.KEY_VALUE.equals(storage.machineName()),
+                configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
+            new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex));
         stores = newStoreGroup(cluster != null);
         launched = true;
     }
@@ -219,7 +207,7 @@ public final class StorageEngine implements AutoCloseable {
             .collect(Collectors.joining(", "));
     }
 
-    /** An interrupted thread cannot read or write a file: it is told again once the files are open or closed. */
+    /** An interrupt closes file channels, so the flag is cleared while files are opened or closed, and restored here. */
     private static void keepInterrupt(final boolean interrupted) {
         if (interrupted) {
             Thread.currentThread().interrupt();
@@ -235,7 +223,7 @@ public final class StorageEngine implements AutoCloseable {
         return stores.keyValueStore();
     }
 
-    /** Whoever waits for a view in invoker mode drives the engine, and that is for the application's thread alone. */
+    /** In invoker mode, waiting for a view drives the engine, which only the application's thread may do. */
     private ReadView viewForOthers() {
         if (threadingMode() == ThreadingMode.INVOKER) {
             throw new EngineException("this member is driven by its application, and holds no state for clients of other processes");
@@ -243,7 +231,7 @@ public final class StorageEngine implements AutoCloseable {
         return readView();
     }
 
-    /** A member that is behind who leads catches up, or is cut off. */
+    /** Waits until this member has applied the entry; a partitioned one times out. */
     private Version version(final long leastIndex) {
         final long startNs = System.nanoTime();
         while (pipeline.appliedIndex() < leastIndex) {
@@ -414,37 +402,12 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
-    /** A client of another process asks for the digest. It takes a while, so it is done elsewhere, one at a time. */
+    /** The network is open before the constructor ends: until then a request gets the empty answer that makes its client try again. */
     private void onEngineRequest(final DirectBuffer buffer, final int offset, final int length, final AdminHandler.Answer answer) {
-        if (launched && length != 1) {
+        if (launched) {
             administration.onRequest(buffer, offset, length, answer);
-            return;
-        }
-        final boolean includeSystem = length == 1 && buffer.getByte(offset) != 0;
-        if (!launched || length != 1 || threadingMode() == ThreadingMode.INVOKER || !digesting.compareAndSet(false, true)) {
+        } else {
             answer.complete(new byte[0]);
-            return;
-        }
-        final Thread thread = new Thread(() -> answer.complete(encodedDigest(includeSystem)), "cairn-digest");
-        thread.setDaemon(true);
-        thread.setPriority(Thread.MIN_PRIORITY);
-        thread.start();
-    }
-
-    private byte[] encodedDigest(final boolean includeSystem) {
-        try {
-            final boolean leads = isLeader();
-            final Digest digest = digest(includeSystem);
-            final UnsafeBuffer answer = new UnsafeBuffer(new byte[DIGEST_ANSWER_LENGTH]);
-            answer.putByte(0, (byte)(leads ? 1 : 0));
-            answer.putLong(1, digest.index(), ByteOrder.LITTLE_ENDIAN);
-            answer.putLong(1 + Long.BYTES, digest.value(), ByteOrder.LITTLE_ENDIAN);
-            return answer.byteArray();
-        } catch (final EngineException ex) {
-            // It is being closed.
-            return new byte[0];
-        } finally {
-            digesting.set(false);
         }
     }
 
@@ -580,8 +543,7 @@ public final class StorageEngine implements AutoCloseable {
         try {
             if (isFirst) {
                 pipeline.handOver();
-                CloseHelper.closeAll(
-                    changeService, versionService, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events);
+                CloseHelper.closeAll(administration, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events);
             } else {
                 interrupted |= awaitEnd();
             }
@@ -593,7 +555,7 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
-    /** Another thread closes: the directory is free when this comes back. But it waits for this one, where that is handling a change. */
+    /** Waits for the thread that is closing the engine, unless this thread is in a change handler, which that thread waits for. */
     private boolean awaitEnd() {
         boolean interrupted = false;
         while (open.getCount() != 0 && streams.stream().noneMatch(Thread::holdsLock)) {

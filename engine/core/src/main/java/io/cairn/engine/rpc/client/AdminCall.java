@@ -1,7 +1,7 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.EngineException;
-import org.agrona.concurrent.UnsafeBuffer;
+import io.cairn.engine.rpc.protocol.AdminFrames;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +28,7 @@ final class AdminCall implements ClientTask {
         this.target = target;
         this.request = request;
         this.deadlineNs = deadlineNs;
-        channel = new AdminChannel<>(agent, () -> List.of(target), context, AdminCall::copy);
+        channel = new AdminChannel<>(agent, () -> List.of(target), context, body -> AdminFrames.copy(body, body.capacity()));
         explanation = "member " + target + " does not answer";
     }
 
@@ -47,12 +47,6 @@ final class AdminCall implements ClientTask {
             answer.completeExceptionally(new EngineException("member " + target + " cannot be reached: " + ex.getMessage(), ex));
             return 1;
         }
-    }
-
-    private static byte[] copy(final UnsafeBuffer body) {
-        final byte[] bytes = new byte[body.capacity()];
-        body.getBytes(0, bytes);
-        return bytes;
     }
 
     private int pursue(final long nowNs) {

@@ -27,7 +27,6 @@ import java.util.List;
  * Requests and replies as bytes (schema {@code admin-messages.xml}) and back. Rare, so everything is made anew.
  */
 public final class AdminCodec {
-    private static final int TEXT_LENGTH_MAX = 4096;
     private static final int SCRATCH_LENGTH = 1024;
 
     private AdminCodec() {
@@ -49,7 +48,7 @@ public final class AdminCodec {
             final byte[] endpoint = edit.endpoint().getBytes(StandardCharsets.UTF_8);
             edits.next().id(edit.id()).action((short)edit.action()).putEndpoint(endpoint, 0, endpoint.length);
         }
-        return bytes(buffer, MessageHeaderEncoder.ENCODED_LENGTH + encoder.encodedLength());
+        return AdminFrames.copy(buffer, encoder.limit());
     }
 
     /**
@@ -60,11 +59,7 @@ public final class AdminCodec {
      */
     public static AdminRequest decodeRequest(final DirectBuffer buffer, final int offset, final int length) {
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
-        final MessageHeaderDecoder header = new MessageHeaderDecoder();
-        if (!isOf(bytes, header, AdminRequestDecoder.TEMPLATE_ID, AdminRequestDecoder.BLOCK_LENGTH)) {
-            return null;
-        }
-        try {
+        return AdminFrames.decode(bytes, AdminRequestDecoder.TEMPLATE_ID, AdminRequestDecoder.BLOCK_LENGTH, header -> {
             final AdminRequestDecoder decoder = new AdminRequestDecoder()
                 .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
             final List<AdminRequest.Edit> edits = new ArrayList<>();
@@ -89,10 +84,7 @@ public final class AdminCodec {
                 edits.add(new AdminRequest.Edit(action, id, endpoint));
             }
             return new AdminRequest(operation, member, index, force, List.copyOf(edits));
-        } catch (final IndexOutOfBoundsException ex) {
-            // A length in it points behind its end.
-            return null;
-        }
+        });
     }
 
     /**
@@ -103,8 +95,7 @@ public final class AdminCodec {
         final MemberStatus status = reply.status();
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH);
         final AdminReplyEncoder encoder = new AdminReplyEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
-        final String said = reply.text();
-        final byte[] text = said.substring(0, Math.min(said.length(), TEXT_LENGTH_MAX)).getBytes(StandardCharsets.UTF_8);
+        final byte[] text = AdminFrames.text(reply.text());
         // Older clients cannot decode a configuration with a feature level, so the level follows the message as one byte, which they ignore.
         final int level = status.configuration().featureLevel();
         final byte[] configuration = ConfigurationCodec.encode(status.configuration().withFeatureLevel(FeatureLevel.BASE));
@@ -132,7 +123,7 @@ public final class AdminCodec {
             .putConfiguration(configuration, 0, configuration.length)
             .putText(text, 0, text.length);
         buffer.putByte(encoder.limit(), (byte)level);
-        return bytes(buffer, encoder.limit() + (level == FeatureLevel.BASE ? 0 : 1));
+        return AdminFrames.copy(buffer, encoder.limit() + (level == FeatureLevel.BASE ? 0 : 1));
     }
 
     /**
@@ -141,11 +132,7 @@ public final class AdminCodec {
      */
     public static AdminReply decodeReply(final byte[] payload) {
         final UnsafeBuffer bytes = new UnsafeBuffer(payload);
-        final MessageHeaderDecoder header = new MessageHeaderDecoder();
-        if (!isOf(bytes, header, AdminReplyDecoder.TEMPLATE_ID, AdminReplyDecoder.BLOCK_LENGTH)) {
-            return null;
-        }
-        try {
+        return AdminFrames.decode(bytes, AdminReplyDecoder.TEMPLATE_ID, AdminReplyDecoder.BLOCK_LENGTH, header -> {
             final AdminReplyDecoder decoder = new AdminReplyDecoder()
                 .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
             final byte[] configuration = new byte[decoder.configurationLength()];
@@ -173,23 +160,6 @@ public final class AdminCodec {
                 ConfigurationCodec.decode(configuration).withFeatureLevel(level),
                 said);
             return new AdminReply(decoder.code(), status, decoder.index(), decoder.digest(), said);
-        } catch (final IndexOutOfBoundsException | IllegalArgumentException ex) {
-            return null;
-        }
-    }
-
-    private static boolean isOf(final DirectBuffer bytes, final MessageHeaderDecoder header, final int templateId, final int blockLength) {
-        if (bytes.capacity() < MessageHeaderDecoder.ENCODED_LENGTH) {
-            return false;
-        }
-        header.wrap(bytes, 0);
-        return header.schemaId() == AdminReplyDecoder.SCHEMA_ID && templateId == header.templateId() && header.blockLength() >= blockLength &&
-            MessageHeaderDecoder.ENCODED_LENGTH + header.blockLength() <= bytes.capacity();
-    }
-
-    private static byte[] bytes(final DirectBuffer buffer, final int length) {
-        final byte[] bytes = new byte[length];
-        buffer.getBytes(0, bytes);
-        return bytes;
+        });
     }
 }

@@ -35,7 +35,6 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     public static final int REFUSED = 3;
 
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
-    private static final int TEXT_LENGTH_MAX = 4096;
     private static final int SCRATCH_LENGTH = 256;
 
     /**
@@ -117,14 +116,12 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
 
     /** @return this as bytes. */
     public byte[] encode() {
-        final byte[] said = text.substring(0, Math.min(text.length(), TEXT_LENGTH_MAX)).getBytes(StandardCharsets.UTF_8);
+        final byte[] said = AdminFrames.text(text);
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + said.length + entries.capacity());
         final ChangesReplyEncoder encoder = new ChangesReplyEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         encoder.nextIndex(nextIndex).code((short)code).hasDetails((short)(hasDetails ? 1 : 0));
         encoder.putText(said, 0, said.length).putEntries(entries, 0, entries.capacity());
-        final byte[] bytes = new byte[MessageHeaderEncoder.ENCODED_LENGTH + encoder.encodedLength()];
-        buffer.getBytes(0, bytes);
-        return bytes;
+        return AdminFrames.copy(buffer, encoder.limit());
     }
 
     /**
@@ -132,18 +129,8 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
      * @return the answer; null where the bytes are none, as of a member that does not know the request.
      */
     public static ChangesReply decode(final DirectBuffer body) {
-        final byte[] copy = new byte[body.capacity()];
-        body.getBytes(0, copy);
-        final UnsafeBuffer bytes = new UnsafeBuffer(copy);
-        if (copy.length < MessageHeaderDecoder.ENCODED_LENGTH) {
-            return null;
-        }
-        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(bytes, 0);
-        if (header.schemaId() != ChangesReplyDecoder.SCHEMA_ID || header.templateId() != ChangesReplyDecoder.TEMPLATE_ID ||
-            header.blockLength() < ChangesReplyDecoder.hasDetailsEncodingOffset()) {
-            return null;
-        }
-        try {
+        final UnsafeBuffer bytes = new UnsafeBuffer(AdminFrames.copy(body, body.capacity()));
+        return AdminFrames.decode(bytes, ChangesReplyDecoder.TEMPLATE_ID, ChangesReplyDecoder.hasDetailsEncodingOffset(), header -> {
             final ChangesReplyDecoder decoder = new ChangesReplyDecoder()
                 .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
             final byte[] text = new byte[decoder.textLength()];
@@ -154,9 +141,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
             final boolean hasDetails = decoder.hasDetails() == 1;
             return isWhole(entries) ?
                 new ChangesReply(decoder.code(), decoder.nextIndex(), new String(text, StandardCharsets.UTF_8), entries, hasDetails) : null;
-        } catch (final IndexOutOfBoundsException | IllegalArgumentException ex) {
-            return null;
-        }
+        });
     }
 
     private static boolean isWhole(final DirectBuffer entries) {

@@ -40,9 +40,7 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + prefix.length);
         final ChangesRequestEncoder encoder = new ChangesRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         encoder.fromIndex(fromIndex).waitMs(waitMs).tableId(tableId).flags((short)flags).putPrefix(prefix, 0, prefix.length);
-        final byte[] bytes = new byte[MessageHeaderEncoder.ENCODED_LENGTH + encoder.encodedLength()];
-        buffer.getBytes(0, bytes);
-        return bytes;
+        return AdminFrames.copy(buffer, encoder.limit());
     }
 
     /**
@@ -52,36 +50,19 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
      * @return the request; null where the bytes are none.
      */
     public static ChangesRequest decode(final DirectBuffer buffer, final int offset, final int length) {
-        if (!isOne(buffer, offset, length)) {
-            return null;
-        }
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
-        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(bytes, 0);
-        final ChangesRequestDecoder decoder = new ChangesRequestDecoder()
-            .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
         final int flagsOffset = ChangesRequestDecoder.flagsEncodingOffset();
-        final int prefixAt = decoder.limit() + ChangesRequestDecoder.prefixHeaderLength();
-        if (header.blockLength() < flagsOffset || prefixAt > length || decoder.prefixLength() > length - prefixAt ||
-            decoder.fromIndex() < 1 || decoder.waitMs() < 0) {
-            return null;
-        }
-        final byte[] prefix = new byte[decoder.prefixLength()];
-        decoder.getPrefix(prefix, 0, prefix.length);
-        final int flags = header.blockLength() > flagsOffset ? decoder.flags() : 0;
-        return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, flags);
-    }
-
-    /**
-     * @param buffer that holds a request to the engine.
-     * @param offset of its first byte.
-     * @param length in bytes.
-     * @return whether it says that it is one of these.
-     */
-    public static boolean isOne(final DirectBuffer buffer, final int offset, final int length) {
-        if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
-            return false;
-        }
-        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(buffer, offset);
-        return header.schemaId() == ChangesRequestDecoder.SCHEMA_ID && header.templateId() == ChangesRequestDecoder.TEMPLATE_ID;
+        return AdminFrames.decode(bytes, ChangesRequestDecoder.TEMPLATE_ID, flagsOffset, header -> {
+            final ChangesRequestDecoder decoder = new ChangesRequestDecoder()
+                .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
+            final int prefixAt = decoder.limit() + ChangesRequestDecoder.prefixHeaderLength();
+            if (prefixAt > length || decoder.prefixLength() > length - prefixAt || decoder.fromIndex() < 1 || decoder.waitMs() < 0) {
+                return null;
+            }
+            final byte[] prefix = new byte[decoder.prefixLength()];
+            decoder.getPrefix(prefix, 0, prefix.length);
+            final int flags = header.blockLength() > flagsOffset ? decoder.flags() : 0;
+            return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, flags);
+        });
     }
 }

@@ -28,7 +28,6 @@ public record VersionReply(int code, long versionId, long index, int status, Str
     /** The version is not held any more. */
     public static final int GONE = 2;
 
-    private static final int TEXT_LENGTH_MAX = 4096;
     private static final int SCRATCH_LENGTH = 256;
 
     /**
@@ -42,13 +41,11 @@ public record VersionReply(int code, long versionId, long index, int status, Str
 
     /** @return this as bytes. */
     public byte[] encode() {
-        final byte[] said = text.substring(0, Math.min(text.length(), TEXT_LENGTH_MAX)).getBytes(StandardCharsets.UTF_8);
+        final byte[] said = AdminFrames.text(text);
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + said.length + body.capacity());
         final VersionReplyEncoder encoder = new VersionReplyEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         encoder.versionId(versionId).index(index).status(status).code((short)code).putText(said, 0, said.length).putBody(body, 0, body.capacity());
-        final byte[] bytes = new byte[MessageHeaderEncoder.ENCODED_LENGTH + encoder.encodedLength()];
-        buffer.getBytes(0, bytes);
-        return bytes;
+        return AdminFrames.copy(buffer, encoder.limit());
     }
 
     /**
@@ -56,18 +53,8 @@ public record VersionReply(int code, long versionId, long index, int status, Str
      * @return the answer; null where the bytes are none, as of a member that does not know the request.
      */
     public static VersionReply decode(final DirectBuffer received) {
-        final byte[] copy = new byte[received.capacity()];
-        received.getBytes(0, copy);
-        final UnsafeBuffer bytes = new UnsafeBuffer(copy);
-        if (copy.length < MessageHeaderDecoder.ENCODED_LENGTH) {
-            return null;
-        }
-        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(bytes, 0);
-        if (header.schemaId() != VersionReplyDecoder.SCHEMA_ID || header.templateId() != VersionReplyDecoder.TEMPLATE_ID ||
-            header.blockLength() < VersionReplyDecoder.BLOCK_LENGTH) {
-            return null;
-        }
-        try {
+        final UnsafeBuffer bytes = new UnsafeBuffer(AdminFrames.copy(received, received.capacity()));
+        return AdminFrames.decode(bytes, VersionReplyDecoder.TEMPLATE_ID, VersionReplyDecoder.BLOCK_LENGTH, header -> {
             final VersionReplyDecoder decoder = new VersionReplyDecoder()
                 .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
             final byte[] text = new byte[decoder.textLength()];
@@ -76,8 +63,6 @@ public record VersionReply(int code, long versionId, long index, int status, Str
             final DirectBuffer body = new UnsafeBuffer(bytes, decoder.limit() + VersionReplyDecoder.bodyHeaderLength(), length);
             return new VersionReply(
                 decoder.code(), decoder.versionId(), decoder.index(), decoder.status(), new String(text, StandardCharsets.UTF_8), body);
-        } catch (final IndexOutOfBoundsException | IllegalArgumentException ex) {
-            return null;
-        }
+        });
     }
 }

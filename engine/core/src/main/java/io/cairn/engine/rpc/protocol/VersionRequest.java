@@ -34,9 +34,7 @@ public record VersionRequest(long versionId, int kind, long leastIndex, boolean 
         final int inField = Math.min(query.length, QUERY_FIELD_LENGTH);
         encoder.versionId(versionId).leastIndex(leastIndex).isLast((short)(isLast ? 1 : 0)).kind((short)kind).putQuery(query, 0, inField);
         buffer.putBytes(encoder.limit(), query, inField, query.length - inField);
-        final byte[] bytes = new byte[encoder.limit() + query.length - inField];
-        buffer.getBytes(0, bytes);
-        return bytes;
+        return AdminFrames.copy(buffer, encoder.limit() + query.length - inField);
     }
 
     /**
@@ -47,32 +45,16 @@ public record VersionRequest(long versionId, int kind, long leastIndex, boolean 
      */
     public static VersionRequest decode(final DirectBuffer buffer, final int offset, final int length) {
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
-        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(bytes, 0);
-        final int queryAt = MessageHeaderDecoder.ENCODED_LENGTH + header.blockLength() + VersionRequestDecoder.queryHeaderLength();
-        if (header.blockLength() < VersionRequestDecoder.BLOCK_LENGTH || queryAt > length) {
-            return null;
-        }
-        final VersionRequestDecoder decoder = new VersionRequestDecoder()
-            .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
-        if (decoder.queryLength() > length - queryAt) {
-            return null;
-        }
-        final byte[] query = new byte[decoder.queryLength() == QUERY_FIELD_LENGTH ? length - queryAt : decoder.queryLength()];
-        bytes.getBytes(queryAt, query);
-        return new VersionRequest(decoder.versionId(), decoder.kind(), decoder.leastIndex(), decoder.isLast() != 0, query);
-    }
-
-    /**
-     * @param buffer that holds a request to the engine.
-     * @param offset of its first byte.
-     * @param length in bytes.
-     * @return whether it says that it is one of these.
-     */
-    public static boolean isOne(final DirectBuffer buffer, final int offset, final int length) {
-        if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
-            return false;
-        }
-        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(buffer, offset);
-        return header.schemaId() == VersionRequestDecoder.SCHEMA_ID && header.templateId() == VersionRequestDecoder.TEMPLATE_ID;
+        return AdminFrames.decode(bytes, VersionRequestDecoder.TEMPLATE_ID, VersionRequestDecoder.BLOCK_LENGTH, header -> {
+            final VersionRequestDecoder decoder = new VersionRequestDecoder()
+                .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
+            final int queryAt = decoder.limit() + VersionRequestDecoder.queryHeaderLength();
+            if (queryAt > length || decoder.queryLength() > length - queryAt) {
+                return null;
+            }
+            final byte[] query = new byte[decoder.queryLength() == QUERY_FIELD_LENGTH ? length - queryAt : decoder.queryLength()];
+            bytes.getBytes(queryAt, query);
+            return new VersionRequest(decoder.versionId(), decoder.kind(), decoder.leastIndex(), decoder.isLast() != 0, query);
+        });
     }
 }

@@ -4,13 +4,17 @@ import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.cluster.replication.PendingChange;
+import io.cairn.engine.codec.admin.ChangesRequestDecoder;
+import io.cairn.engine.codec.admin.VersionRequestDecoder;
 import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.rpc.protocol.AdminCodec;
+import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.snapshot.SnapshotManifest;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.util.List;
@@ -18,49 +22,41 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The member's side of administration: answers at once what it knows, and later what takes a while. On the Sequencer's thread.
+ * Dispatches every request that a remote client sends to the engine itself, on the Sequencer's thread. Administrative requests are answered here;
+ * whatever reads the disk or takes long goes to a service with its own thread.
+ *
+ * @param snapshots takes one in the background.
  */
-public final class AdminServer implements AdminHandler {
+public record AdminServer(
+    MemberControl control,
+    Supplier<CompletableFuture<SnapshotManifest>> snapshots,
+    CompactionService compactions,
+    DigestService digests,
+    ChangeService changes,
+    VersionService versions) implements AdminHandler, AutoCloseable {
     private static final String NOT_LEADER = "this member does not lead";
-
-    private final MemberControl control;
-    private final Supplier<CompletableFuture<SnapshotManifest>> snapshots;
-    private final CompactionService compactions;
-    private final ChangeService changes;
-    private final VersionService versions;
-
-    /**
-     * @param control     of the member.
-     * @param snapshots   takes one, in the background.
-     * @param compactions runs one, in the background.
-     * @param changes     for who watches.
-     * @param versions    for who reads a range of one moment.
-     */
-    public AdminServer(
-        final MemberControl control,
-        final Supplier<CompletableFuture<SnapshotManifest>> snapshots,
-        final CompactionService compactions,
-        final ChangeService changes,
-        final VersionService versions) {
-        this.control = control;
-        this.snapshots = snapshots;
-        this.compactions = compactions;
-        this.changes = changes;
-        this.versions = versions;
-    }
 
     @Override
     public void onRequest(final DirectBuffer buffer, final int offset, final int length, final Answer answer) {
+        if (length == DigestService.REQUEST_LENGTH) {
+            digests.ask(buffer.getByte(offset) != 0, answer::complete);
+            return;
+        }
+        switch (AdminFrames.templateId(buffer, offset, length)) {
+            case ChangesRequestDecoder.TEMPLATE_ID ->
+                changes.ask(ChangesRequest.decode(buffer, offset, length), control.status().leader() >= 0, answer::complete);
+            case VersionRequestDecoder.TEMPLATE_ID -> versions.ask(VersionRequest.decode(buffer, offset, length), answer::complete);
+            default -> administer(AdminCodec.decodeRequest(buffer, offset, length), answer);
+        }
+    }
+
+    @Override
+    public void close() {
+        CloseHelper.closeAll(changes, versions);
+    }
+
+    private void administer(final AdminRequest request, final Answer answer) {
         final MemberStatus status = control.status();
-        if (ChangesRequest.isOne(buffer, offset, length)) {
-            changes.ask(ChangesRequest.decode(buffer, offset, length), status.leader() >= 0, answer::complete);
-            return;
-        }
-        if (VersionRequest.isOne(buffer, offset, length)) {
-            versions.ask(VersionRequest.decode(buffer, offset, length), answer::complete);
-            return;
-        }
-        final AdminRequest request = AdminCodec.decodeRequest(buffer, offset, length);
         switch (request == null ? 0 : request.operation()) {
             case AdminRequest.STATUS -> reply(answer, AdminReply.OK, status, 0, 0, status.notice());
             case AdminRequest.MARK -> control.mark(index ->

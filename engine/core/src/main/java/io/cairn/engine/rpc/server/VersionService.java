@@ -85,7 +85,7 @@ public final class VersionService implements AutoCloseable {
         try {
             executor.execute(() -> answer.accept(reply(request).encode()));
         } catch (final RejectedExecutionException ex) {
-            answer.accept(VersionReply.without(VersionReply.ELSEWHERE, "this member stops").encode());
+            answer.accept(VersionReply.without(VersionReply.ELSEWHERE, "member is shutting down").encode());
         }
     }
 

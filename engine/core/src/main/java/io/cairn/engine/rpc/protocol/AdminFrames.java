@@ -1,0 +1,56 @@
+package io.cairn.engine.rpc.protocol;
+
+import io.cairn.engine.codec.admin.AdminRequestDecoder;
+import io.cairn.engine.codec.admin.MessageHeaderDecoder;
+import org.agrona.DirectBuffer;
+
+import java.nio.charset.StandardCharsets;
+import java.util.function.Function;
+
+/** The framing that all messages of the schema {@code admin-messages.xml} share: administration, change streams and held versions. */
+public final class AdminFrames {
+    /** The answer to a digest request, which has no header: whether the member leads, index, digest. */
+    public static final int DIGEST_ANSWER_LENGTH = 1 + 2 * Long.BYTES;
+
+    private static final int TEXT_LENGTH_MAX = 4096;
+
+    private AdminFrames() {
+    }
+
+    /** @return the template id in the message's header; -1 if the bytes are not a message of this schema. */
+    public static int templateId(final DirectBuffer buffer, final int offset, final int length) {
+        if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
+            return -1;
+        }
+        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(buffer, offset);
+        return header.schemaId() == AdminRequestDecoder.SCHEMA_ID ? header.templateId() : -1;
+    }
+
+    /** @return what {@code body} decodes; null if the message is of another template, too short, or has a length that points past its end. */
+    static <T> T decode(final DirectBuffer message, final int templateId, final int blockLengthMin, final Function<MessageHeaderDecoder, T> body) {
+        if (templateId(message, 0, message.capacity()) != templateId) {
+            return null;
+        }
+        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(message, 0);
+        if (header.blockLength() < blockLengthMin || MessageHeaderDecoder.ENCODED_LENGTH + header.blockLength() > message.capacity()) {
+            return null;
+        }
+        try {
+            return body.apply(header);
+        } catch (final IndexOutOfBoundsException | IllegalArgumentException ex) {
+            return null;
+        }
+    }
+
+    /** @return a copy of the first {@code length} bytes. */
+    public static byte[] copy(final DirectBuffer buffer, final int length) {
+        final byte[] bytes = new byte[length];
+        buffer.getBytes(0, bytes);
+        return bytes;
+    }
+
+    /** A reply's text in UTF-8, shortened to what a message may carry. */
+    static byte[] text(final String text) {
+        return text.substring(0, Math.min(text.length(), TEXT_LENGTH_MAX)).getBytes(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,55 @@
+package io.cairn.engine.rpc.server;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.rpc.protocol.AdminFrames;
+import io.cairn.fsm.ReadView;
+import io.cairn.fsm.StateDigest;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Hashes the newest state for a remote client, one request at a time, on a thread of low priority. The request is one byte: whether system tables
+ * count. The answer is one byte for whether this member leads, the index and the digest; an empty answer means "try again". Thread safe.
+ */
+public final class DigestService {
+    static final int REQUEST_LENGTH = 1;
+
+    private final Supplier<ReadView> views;
+    private final BooleanSupplier isLeader;
+    private final AtomicBoolean isBusy = new AtomicBoolean();
+
+    /** @param views of the newest state; null in invoker mode, where only the application's thread may wait for one. */
+    public DigestService(final Supplier<ReadView> views, final BooleanSupplier isLeader) {
+        this.views = views;
+        this.isLeader = isLeader;
+    }
+
+    void ask(final boolean includeSystem, final Consumer<byte[]> answer) {
+        if (views == null || !isBusy.compareAndSet(false, true)) {
+            answer.accept(new byte[0]);
+            return;
+        }
+        final Thread thread = new Thread(() -> answer.accept(digest(includeSystem)), "cairn-digest");
+        thread.setDaemon(true);
+        thread.setPriority(Thread.MIN_PRIORITY);
+        thread.start();
+    }
+
+    private byte[] digest(final boolean includeSystem) {
+        final boolean leads = isLeader.getAsBoolean();
+        try (ReadView view = views.get()) {
+            return ByteBuffer.allocate(AdminFrames.DIGEST_ANSWER_LENGTH).order(ByteOrder.LITTLE_ENDIAN)
+                .put((byte)(leads ? 1 : 0)).putLong(view.index()).putLong(StateDigest.of(view, includeSystem)).array();
+        } catch (final EngineException ex) {
+            // The engine is closing.
+            return new byte[0];
+        } finally {
+            isBusy.set(false);
+        }
+    }
+}
