@@ -28,6 +28,11 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+      <version>${jackson.version}</version>
+    </dependency>
     <!-- Prints the events of cairn node. Optional, so that nobody who embeds this is given a provider besides his own. -->
     <dependency>
       <groupId>org.slf4j</groupId>

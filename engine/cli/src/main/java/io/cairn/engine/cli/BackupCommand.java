@@ -2,8 +2,6 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.Backup;
 import io.cairn.engine.CairnClient;
-import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.storage.BootstrapFile;
@@ -56,11 +54,8 @@ final class BackupCommand implements Runnable {
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...", description = "Members of a cluster instead of DIR: a current one is copied.")
     private String cluster;
 
-    @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
-    private Path secretFile;
-
     @Mixin
-    private final MtuOption mtu = new MtuOption();
+    private ConnectionOptions connection;
 
     @Option(names = "--to", paramLabel = "BACKUP", required = true, description = "Directory with earlier copies, or a new one.")
     private Path target;
@@ -85,9 +80,8 @@ final class BackupCommand implements Runnable {
         if (cluster != null && (dataDir != null || words != null || snapshotDir != null)) {
             throw new ParameterException(spec.commandLine(), "name a data directory or a cluster, not both");
         }
-        if (cluster == null && (secretFile != null || mtu.isGiven())) {
-            throw new ParameterException(
-                spec.commandLine(), (secretFile != null ? "--secret-file" : "--mtu") + " is for a cluster: name it with --cluster");
+        if (cluster == null) {
+            connection.refuseIfGiven(spec.commandLine());
         }
         final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(new CopyProgress(root.console()))
             .includeLog(includesLog).allowStale(isStaleAllowed);
@@ -150,11 +144,7 @@ final class BackupCommand implements Runnable {
     }
 
     private SnapshotCopy.Result takeFromCluster(final Backup backup) {
-        final CairnClientContext context = new CairnClientContext().cluster(cluster).mtu(mtu.length());
-        if (secretFile != null) {
-            context.authenticator(SharedSecret.ofFile(secretFile));
-        }
-        try (CairnClient client = CairnClient.connect(context)) {
+        try (CairnClient client = CairnClient.connect(connection.context(cluster))) {
             return backup.take(client);
         }
     }

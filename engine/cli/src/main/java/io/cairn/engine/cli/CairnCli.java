@@ -1,6 +1,5 @@
 package io.cairn.engine.cli;
 
-import io.cairn.wal.io.MappedStorageIo;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.ParameterException;
@@ -14,7 +13,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -22,21 +20,6 @@ import java.util.regex.Pattern;
  * never a stack trace; options of a group before and after the subcommand (they are declared with inherited scope).
  */
 public final class CairnCli {
-    /** The groups, in the order of the help. A new one is a line here. */
-    private static final List<Function<CairnCommand, Object>> GROUPS = List.of(
-        root -> new KvGroup(root),
-        root -> new NodeCommand(root),
-        root -> new ClusterGroup(root),
-        root -> new WatchCommand(),
-        root -> new ProfileGroup(),
-        root -> new WalGroup(MappedStorageIo::new),
-        root -> new SnapshotGroup(MappedStorageIo::new),
-        root -> new CompactCommand(),
-        root -> new BackupCommand(),
-        root -> new RestoreCommand(),
-        root -> new StatCommand(),
-        root -> new DoctorCommand());
-
     private static final int OUTPUT_BUFFER_BYTES = 64 * 1024;
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
     private static final Pattern TERMINAL = Pattern.compile("/dev/(pts/\\d+|tty.*|console|hvc\\d+)");
@@ -103,10 +86,7 @@ public final class CairnCli {
     }
 
     static CommandLine commandLine(final Console console) {
-        final CairnCommand root = new CairnCommand(console);
-        final CommandLine commandLine = new CommandLine(root);
-        GROUPS.forEach(group -> commandLine.addSubcommand(group.apply(root)));
-        return commandLine
+        return new CommandLine(new CairnCommand(console))
             .registerConverter(Path.class, CairnCli::path)
             // What is typed is meant: a value that begins with @ is no file of arguments.
             .setExpandAtFiles(false)

@@ -12,6 +12,10 @@ import picocli.CommandLine.ScopeType;
     description = "Runs, inspects and tunes Cairn, a log-structured storage engine.",
     versionProvider = CairnVersion.class,
     synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+        KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, ProfileGroup.class, WalGroup.class, SnapshotGroup.class,
+        CompactCommand.class, BackupCommand.class, RestoreCommand.class, StatCommand.class, DoctorCommand.class
+    },
     footer = {
         "",
         "Exit code: 0 success, 1 failure, 2 invalid command line.",

@@ -1,16 +1,13 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
-import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
-import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Role;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -83,14 +80,10 @@ final class ClusterConsole implements AutoCloseable {
         }
     }
 
-    ClusterConsole(final String members, final Path secretFile, final int mtuLength, final long timeoutNs) {
-        final CairnClientContext context = new CairnClientContext().cluster(members).mtu(mtuLength).timeout(Duration.ofNanos(timeoutNs));
-        if (secretFile != null) {
-            context.authenticator(SharedSecret.ofFile(secretFile));
-        }
+    ClusterConsole(final String members, final ConnectionOptions connection, final long timeoutNs) {
         targets = new ArrayList<>(new LinkedHashSet<>(List.of(members.replace(" ", "").split(","))));
         deadlineNs = System.nanoTime() + timeoutNs;
-        client = CairnClient.unconnected(context);
+        client = CairnClient.unconnected(connection.context(members).timeout(Duration.ofNanos(timeoutNs)));
     }
 
     private long patienceNs(final long atMostNs) {

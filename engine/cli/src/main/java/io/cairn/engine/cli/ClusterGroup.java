@@ -13,6 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
@@ -42,7 +43,8 @@ import java.util.function.Predicate;
         "caught up. One command may add and remove several: cairn cluster replace --add 3=HOST:PORT --remove 0."
     })
 final class ClusterGroup {
-    private final CairnCommand root;
+    @ParentCommand
+    private CairnCommand root;
 
     @Spec
     private CommandSpec spec;
@@ -51,19 +53,12 @@ final class ClusterGroup {
         description = "One or more members; the others are discovered.")
     private String cluster;
 
-    @Option(names = "--secret-file", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "File with the cluster's secret.")
-    private Path secretFile;
-
     @Mixin
-    private final MtuOption mtu = new MtuOption();
+    private ConnectionOptions connection;
 
     @Option(names = "--timeout", scope = ScopeType.INHERIT, paramLabel = "DURATION", converter = KvGroup.DurationNs.class,
         description = "Time limit (default: 8s for queries, 60s for changes).")
     private Long timeoutNs;
-
-    ClusterGroup(final CairnCommand root) {
-        this.root = root;
-    }
 
     private static final long LOOK_TIMEOUT_NS = 8_000_000_000L;
     private static final long CHANGE_TIMEOUT_NS = 60_000_000_000L;
@@ -81,7 +76,7 @@ final class ClusterGroup {
         } catch (final IllegalArgumentException ex) {
             throw refused(ex.getMessage());
         }
-        return new ClusterConsole(cluster, secretFile, mtu.length(), timeoutNs == null ? otherwiseNs : timeoutNs);
+        return new ClusterConsole(cluster, connection, timeoutNs == null ? otherwiseNs : timeoutNs);
     }
 
     @Command(name = "status", description = "Shows every member: role, term, log, snapshot, lag, sessions, and digests at one entry.")
@@ -200,6 +195,15 @@ final class ClusterGroup {
         }
     }
 
+    /** @return -1 if the command line names no member. */
+    private int id(final String member) {
+        try {
+            return member == null ? -1 : MemberList.id(member);
+        } catch (final IllegalArgumentException ex) {
+            throw refused(ex.getMessage());
+        }
+    }
+
     private static boolean isDone(final ClusterConfiguration configuration, final List<AdminRequest.Edit> edits) {
         final Membership membership = configuration.membership();
         if (membership.isJoint() || membership.isStaging()) {
@@ -214,12 +218,7 @@ final class ClusterGroup {
 
     @Command(name = "transfer", description = "Transfers leadership to the given member, or to the one with the longest log.")
     void transfer(@Parameters(paramLabel = "N", arity = "0..1") final String member) {
-        final int target;
-        try {
-            target = member == null ? -1 : MemberList.id(member);
-        } catch (final IllegalArgumentException ex) {
-            throw refused(ex.getMessage());
-        }
+        final int target = id(member);
         try (ClusterConsole console = open(CHANGE_TIMEOUT_NS)) {
             final ClusterConsole.View before = console.await(view -> view.leader() != null);
             if (before == null) {
@@ -289,12 +288,7 @@ final class ClusterGroup {
         if (!Files.isDirectory(dataDir)) {
             throw new CliFailure(dataDir + ": no such directory; name the data directory of a stopped member");
         }
-        final int id;
-        try {
-            id = member == null ? -1 : MemberList.id(member);
-        } catch (final IllegalArgumentException ex) {
-            throw refused(ex.getMessage());
-        }
+        final int id = id(member);
         final ClusterRecovery recovery = ClusterRecovery.examine(
             new EngineContext().dataDirectory(dataDir).profile(profile).configurationFile(config), id);
         root.console().err().println(recovery.loss());

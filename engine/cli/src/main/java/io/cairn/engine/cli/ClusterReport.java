@@ -23,26 +23,16 @@ final class ClusterReport {
     }
 
     static String json(final ClusterConsole.View view, final Map<Integer, AdminReply> digests) {
-        final Json json = new Json().object();
         final ClusterConfiguration configuration = view.configuration();
-        if (configuration == null || configuration.clusterId() == 0) {
-            json.putNull("clusterId");
-        } else {
-            json.put("clusterId", Long.toHexString(configuration.clusterId()));
-        }
-        json.array("members");
+        final Json json = new Json().object()
+            .put("clusterId", configuration == null || configuration.clusterId() == 0 ? null : Long.toHexString(configuration.clusterId()))
+            .array("members");
         for (final ClusterConsole.Found member : view.members()) {
-            json.object();
-            if (member.id() < 0) {
-                json.putNull("id");
-            } else {
-                json.put("id", member.id());
-            }
-            json.put("endpoint", member.endpoint());
+            json.object().put("id", member.id() < 0 ? null : member.id()).put("endpoint", member.endpoint());
             if (member.status() == null) {
-                json.putNull("incarnation").put("role", UNREACHABLE).putNull("term").putNull("leader").putNull("first").putNull("last")
-                    .putNull("commit").putNull("applied").putNull("snapshotIndex").putNull("faultyRanges").putNull("sessions")
-                    .putNull("transfers").putNull("digest");
+                json.put("incarnation", null).put("role", UNREACHABLE);
+                List.of("term", "leader", "first", "last", "commit", "applied", "snapshotIndex", "faultyRanges", "sessions", "transfers", "digest")
+                    .forEach(name -> json.put(name, null));
             } else {
                 put(json, member.status(), digests.get(member.id()));
             }
@@ -53,11 +43,7 @@ final class ClusterReport {
 
     private static void put(final Json json, final MemberStatus status, final AdminReply digest) {
         json.put("incarnation", Long.toHexString(status.incarnation())).put("role", status.role().name()).put("term", status.term());
-        if (status.leader() < 0) {
-            json.putNull("leader");
-        } else {
-            json.put("leader", status.leader());
-        }
+        json.put("leader", status.leader() < 0 ? null : status.leader());
         json.put("first", status.firstIndex())
             .put("last", status.lastIndex())
             .put("commit", status.commitIndex())
@@ -68,7 +54,7 @@ final class ClusterReport {
             .put("incrementsSent", transfers.incrementsSent()).put("incrementBytesSent", transfers.incrementBytesSent())
             .put("snapshotsInstalled", transfers.snapshotsInstalled()).put("incrementsInstalled", transfers.incrementsInstalled()).endObject();
         if (digest == null) {
-            json.putNull("digest");
+            json.put("digest", null);
         } else {
             json.object("digest").put("index", digest.index()).put("value", String.format("%016x", digest.digest())).endObject();
         }

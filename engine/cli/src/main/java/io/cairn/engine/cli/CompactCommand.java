@@ -16,7 +16,6 @@ import picocli.CommandLine.Spec;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -49,23 +48,14 @@ final class CompactCommand implements Runnable {
     @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
     private Path dataDir;
 
-    @Option(names = "--profile", paramLabel = "NAME", description = "Configuration profile for DIR (see cairn profile list).")
-    private String profile;
-
-    @Option(names = "--config", paramLabel = "FILE", description = "Properties file that overrides the profile.")
-    private Path config;
-
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
-    private Map<String, String> values;
+    @Mixin
+    private ConfigurationOptions configuration;
 
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...", description = "Cluster members instead of DIR; the others are discovered.")
     private String cluster;
 
-    @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
-    private Path secretFile;
-
     @Mixin
-    private final MtuOption mtu = new MtuOption();
+    private ConnectionOptions connection;
 
     @Option(names = "--timeout", paramLabel = "DURATION", converter = KvGroup.DurationNs.class, defaultValue = "3600s",
         description = "How long to wait for a cluster (default: ${DEFAULT-VALUE}).")
@@ -76,14 +66,11 @@ final class CompactCommand implements Runnable {
         if (cluster != null && (dataDir != null || words != null)) {
             throw new ParameterException(spec.commandLine(), "name a data directory or a cluster, not both");
         }
-        if (cluster != null && (profile != null || config != null || values != null)) {
+        if (cluster != null && configuration.firstGiven() != null) {
             throw new ParameterException(spec.commandLine(), "--profile, --config and --set are for a data directory: members have their own");
         }
-        if (cluster == null && (secretFile != null || mtu.isGiven())) {
-            throw new ParameterException(
-                spec.commandLine(), (secretFile != null ? "--secret-file" : "--mtu") + " is for a cluster: name it with --cluster");
-        }
         if (cluster == null) {
+            connection.refuseIfGiven(spec.commandLine());
             compactDirectory(DirectoryArgument.of(spec, dataDir, words).directory());
         } else {
             compactCluster();
@@ -92,8 +79,7 @@ final class CompactCommand implements Runnable {
 
     private void compactDirectory(final Path dir) {
         final CompactionStatus result;
-        try (KvNode node = KvNode.open(
-            new KvNode.Settings(dir, profile, config, values == null ? Map.of() : values, 0), KvNode.Purpose.READ, root.console())) {
+        try (KvNode node = KvNode.open(dir, configuration, 0, KvNode.Purpose.READ, root.console())) {
             result = await(node);
         }
         root.console().answer(root.isJson() ?
@@ -136,7 +122,7 @@ final class CompactCommand implements Runnable {
     private void compactCluster() {
         final List<String> failures = new ArrayList<>();
         final Json json = new Json().object().array("members");
-        try (ClusterConsole console = new ClusterConsole(cluster, secretFile, mtu.length(), timeoutNs)) {
+        try (ClusterConsole console = new ClusterConsole(cluster, connection, timeoutNs)) {
             final ClusterConsole.View view = console.look();
             if (view.absence() != null) {
                 throw new CliFailure("no member answers: " + view.absence());

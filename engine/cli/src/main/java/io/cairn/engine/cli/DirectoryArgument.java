@@ -8,17 +8,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The directory a command looks at, and the words behind it: {@code DIR [WORD…]}, or {@code --data-dir DIR [WORD…]}.
+ * The directory a command works on, and the words after it: {@code DIR [WORD…]}, or {@code --data-dir DIR [WORD…]}.
  */
-final class DirectoryArgument {
-    private final Path directory;
-    private final List<String> words;
-
-    private DirectoryArgument(final Path directory, final List<String> words) {
-        this.directory = directory;
-        this.words = words;
-    }
-
+record DirectoryArgument(Path directory, List<String> words) {
     /**
      * Read the command line.
      *
@@ -57,23 +49,5 @@ final class DirectoryArgument {
         }
         final Path inside = directory.resolve(room);
         return Files.exists(inside) ? inside : directory;
-    }
-
-    /**
-     * The directory as it was named.
-     *
-     * @return the directory.
-     */
-    Path directory() {
-        return directory;
-    }
-
-    /**
-     * What was named behind the directory.
-     *
-     * @return the words.
-     */
-    List<String> words() {
-        return words;
     }
 }

@@ -42,11 +42,8 @@ final class DoctorCommand implements Runnable {
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...", description = "Cluster members to examine; the others are discovered.")
     private String cluster;
 
-    @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
-    private Path secretFile;
-
     @Mixin
-    private final MtuOption mtu = new MtuOption();
+    private ConnectionOptions connection;
 
     @Override
     public void run() {
@@ -54,9 +51,7 @@ final class DoctorCommand implements Runnable {
     }
 
     private List<Finding> examineMachine() {
-        if (secretFile != null || mtu.isGiven()) {
-            throw refused((secretFile != null ? "--secret-file" : "--mtu") + " is for a cluster: name it with --cluster");
-        }
+        connection.refuseIfGiven(spec.commandLine());
         final Path directory = dataDir != null ? dataDir : place != null ? place : Path.of("");
         return new Examination(Path.of("/"), directory.toAbsolutePath().normalize()).findings();
     }
@@ -70,8 +65,8 @@ final class DoctorCommand implements Runnable {
         } catch (final IllegalArgumentException ex) {
             throw refused(ex.getMessage());
         }
-        try (ClusterConsole console = new ClusterConsole(cluster, secretFile, mtu.length(), CLUSTER_TIMEOUT_NS)) {
-            return new ClusterExamination(console, mtu.length()).findings();
+        try (ClusterConsole console = new ClusterConsole(cluster, connection, CLUSTER_TIMEOUT_NS)) {
+            return new ClusterExamination(console, connection.mtuLength()).findings();
         }
     }
 

@@ -1,227 +1,91 @@
 package io.cairn.engine.cli;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
+
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.util.regex.Pattern;
 
-/**
- * Writes one JSON document, member by member. Numbers keep their digits, {@code null} values are written as null. One thread.
- */
+/** Writes one JSON document on one line: Jackson's generator with chained calls and without checked exceptions. One thread. */
 public final class Json {
-    private final StringBuilder text = new StringBuilder(1024);
-    private boolean first = true;
+    private static final JsonFactory FACTORY = JsonFactory.builder().disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE).build();
+    private static final Separators SPACED = Separators.createDefaultInstance().withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+        .withObjectEntrySpacing(Separators.Spacing.AFTER).withArrayValueSpacing(Separators.Spacing.AFTER)
+        .withObjectEmptySeparator("").withArrayEmptySeparator("");
+    /** Jackson leaves these unescaped, but a lone surrogate has no encoding in UTF-8. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f\\x{d800}-\\x{dfff}\\x{10000}-\\x{10ffff}]");
 
-    /**
-     * Open an object, as the document or as an element of an array.
-     *
-     * @return this.
-     */
+    private final StringWriter text = new StringWriter();
+    private JsonGenerator generator;
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    public Json() {
+        write(() -> generator = FACTORY.createGenerator(text)
+            .setPrettyPrinter(new DefaultPrettyPrinter(SPACED).withObjectIndenter(null).withArrayIndenter(null)));
+    }
+
     public Json object() {
-        return open('{');
+        return write(generator::writeStartObject);
     }
 
-    /**
-     * Open an object as a member.
-     *
-     * @param name of the member.
-     * @return this.
-     */
     public Json object(final String name) {
-        return name(name).nested('{');
+        return write(() -> generator.writeObjectFieldStart(name));
     }
 
-    /**
-     * Open an array, as the document or as an element of an array.
-     *
-     * @return this.
-     */
     public Json array() {
-        return open('[');
+        return write(generator::writeStartArray);
     }
 
-    /**
-     * Open an array as a member.
-     *
-     * @param name of the member.
-     * @return this.
-     */
     public Json array(final String name) {
-        return name(name).nested('[');
+        return write(() -> generator.writeArrayFieldStart(name));
     }
 
-    /**
-     * Close the object.
-     *
-     * @return this.
-     */
     public Json endObject() {
-        return close('}');
+        return write(generator::writeEndObject);
     }
 
-    /**
-     * Close the array.
-     *
-     * @return this.
-     */
     public Json endArray() {
-        return close(']');
+        return write(generator::writeEndArray);
     }
 
-    /**
-     * Write a text member.
-     *
-     * @param name  of the member.
-     * @param value or null.
-     * @return this.
-     */
-    public Json put(final String name, final String value) {
-        name(name).quote(value);
-        return this;
+    /** @param value a string, number, boolean or null. A number that is not finite is written as null. */
+    public Json put(final String name, final Object value) {
+        return write(() -> generator.writeFieldName(name)).add(value);
     }
 
-    /**
-     * Write a whole number as a member.
-     *
-     * @param name  of the member.
-     * @param value of it.
-     * @return this.
-     */
-    public Json put(final String name, final long value) {
-        name(name).text.append(value);
-        return this;
+    /** Writes an element of an array, as {@link #put} does a field. */
+    public Json add(final Object value) {
+        return write(() -> generator.writeObject(value instanceof Double number && !Double.isFinite(number) ? null : value));
     }
 
-    /**
-     * Write a number as a member; one that is not finite becomes null.
-     *
-     * @param name  of the member.
-     * @param value of it.
-     * @return this.
-     */
-    public Json put(final String name, final double value) {
-        name(name).text.append(Double.isFinite(value) ? Double.toString(value) : "null");
-        return this;
-    }
-
-    /**
-     * Write a truth as a member.
-     *
-     * @param name  of the member.
-     * @param value of it.
-     * @return this.
-     */
-    public Json put(final String name, final boolean value) {
-        name(name).text.append(value);
-        return this;
-    }
-
-    /**
-     * Write null as a member.
-     *
-     * @param name of the member.
-     * @return this.
-     */
-    public Json putNull(final String name) {
-        name(name).text.append("null");
-        return this;
-    }
-
-    /**
-     * Write a text as an element of an array.
-     *
-     * @param value or null.
-     * @return this.
-     */
-    public Json add(final String value) {
-        separate();
-        quote(value);
-        return this;
-    }
-
-    /**
-     * Write a whole number as an element of an array.
-     *
-     * @param value of it.
-     * @return this.
-     */
-    public Json add(final long value) {
-        separate();
-        text.append(value);
-        return this;
-    }
-
-    /**
-     * Write what there is so far, so that a long document need not be held.
-     *
-     * @param out to write to.
-     */
+    /** Prints and forgets what was written so far, so that a long document need not be held. */
     public void drainTo(final PrintWriter out) {
-        out.append(text);
-        text.setLength(0);
+        out.append(toString());
+        text.getBuffer().setLength(0);
     }
 
-    private Json open(final char bracket) {
-        separate();
-        return nested(bracket);
-    }
-
-    private Json nested(final char bracket) {
-        text.append(bracket);
-        first = true;
-        return this;
-    }
-
-    private Json close(final char bracket) {
-        text.append(bracket);
-        first = false;
-        return this;
-    }
-
-    private Json name(final String name) {
-        separate();
-        quote(name);
-        text.append(": ");
-        return this;
-    }
-
-    private void separate() {
-        if (!first) {
-            text.append(", ");
+    private Json write(final Step step) {
+        try {
+            step.run();
+            return this;
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
         }
-        first = false;
     }
 
-    private void quote(final String value) {
-        if (value == null) {
-            text.append("null");
-            return;
-        }
-        text.append('"');
-        for (int i = 0; i < value.length(); i++) {
-            final char c = value.charAt(i);
-            switch (c) {
-                case '"' -> text.append("\\\"");
-                case '\\' -> text.append("\\\\");
-                case '\n' -> text.append("\\n");
-                case '\r' -> text.append("\\r");
-                case '\t' -> text.append("\\t");
-                default -> {
-                    if (c < 0x20 || c == 0x7f || Character.isSurrogate(c)) {
-                        text.append(String.format("\\u%04x", (int)c));
-                    } else {
-                        text.append(c);
-                    }
-                }
-            }
-        }
-        text.append('"');
-    }
-
-    /**
-     * The document.
-     *
-     * @return one line.
-     */
     @Override
     public String toString() {
-        return text.toString();
+        write(generator::flush);
+        return UNPRINTABLE.matcher(text.getBuffer())
+            .replaceAll(found -> found.group().chars().mapToObj(c -> String.format("\\\\u%04x", c)).reduce("", String::concat));
     }
 }

@@ -10,6 +10,7 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.Long2ObjectHashMap;
+import org.agrona.concurrent.IdleStrategy;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -39,6 +40,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
 
     private final KvTarget node;
     private final Console console;
+    private final IdleStrategy backoff = KvTarget.newIdleStrategy();
     private final LineInput lineInput;
     private final int windowMax;
     private final int valueBytesMax;
@@ -102,11 +104,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
             work += client.poll(this, POLL_LIMIT);
             expire();
             work += flush();
-            if (work > 0) {
-                node.busy();
-            } else {
-                node.idle();
-            }
+            backoff.idle(work);
         }
         if (isInterrupted) {
             // The session stays, for whoever sends the rest.
@@ -384,7 +382,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         long correlationId = sessionClient.closeSession(session.sessionId());
         while (pendingClose > 0 && node.isServing() && System.nanoTime() - deadlineNs < 0) {
             if (client.poll(this, POLL_LIMIT) == 0) {
-                node.idle();
+                backoff.idle();
             }
             if (correlationId == ReplyStatus.BACK_PRESSURED) {
                 correlationId = sessionClient.closeSession(session.sessionId());

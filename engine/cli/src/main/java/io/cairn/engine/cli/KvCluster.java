@@ -9,9 +9,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
-import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.RowIterator;
-import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
@@ -22,7 +20,6 @@ import io.cairn.fsm.ScanRange;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -38,25 +35,10 @@ final class KvCluster implements KvTarget {
     private static final Duration UNNAMED_SESSION_TIMEOUT = Duration.ofMinutes(1);
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * What the command line says.
-     *
-     * @param members    HOST:PORT, separated by commas.
-     * @param clusterId  the cluster that is meant; 0 for any.
-     * @param secretFile null for none.
-     * @param timeoutNs  how long an answer may take.
-     * @param readFrom   who answers queries.
-     * @param largeValues whether the buffers must hold the longest value that a cluster can be configured for.
-     * @param mtuLength  of datagrams; 0 for the default.
-     */
-    record Settings(String members, long clusterId, Path secretFile, long timeoutNs, ReadFrom readFrom, boolean largeValues, int mtuLength) {
-    }
-
     private final CairnClient client;
     private final boolean writes;
     private final long timeoutNs;
     private final Interruption interruption;
-    private final Pause pause = new Pause();
 
     private KvCluster(final CairnClient client, final boolean writes, final long timeoutNs, final Interruption interruption) {
         this.client = client;
@@ -67,27 +49,21 @@ final class KvCluster implements KvTarget {
     }
 
     /**
-     * @param writes      whether the command writes.
-     * @param isNamed     whether it resumes, or leaves, a session with a name.
+     * @param largeValues whether the buffers must hold the longest value that a cluster can be configured for.
+     * @param isNamed     whether the command resumes, or leaves, a session with a name.
      */
-    static KvCluster open(final Settings settings, final boolean writes, final boolean isNamed, final Console console) {
-        final CairnClientContext context = new CairnClientContext()
-            .cluster(settings.members())
-            .clusterId(settings.clusterId())
-            .mtu(settings.mtuLength())
-            .readFrom(settings.readFrom())
-            .timeout(Duration.ofNanos(Math.max(settings.timeoutNs(), TimeUnit.MILLISECONDS.toNanos(1))));
-        if (settings.largeValues()) {
+    static KvCluster open(
+        final CairnClientContext context, final long timeoutNs, final boolean largeValues, final boolean writes, final boolean isNamed,
+        final Console console) {
+        context.timeout(Duration.ofNanos(Math.max(timeoutNs, TimeUnit.MILLISECONDS.toNanos(1))));
+        if (largeValues) {
             context.bufferLength(LARGE_BUFFER_BYTES).livenessTimeout(LARGE_LIVENESS_TIMEOUT);
         }
         if (!isNamed) {
             // Nobody comes back to it.
             context.sessionTimeout(UNNAMED_SESSION_TIMEOUT);
         }
-        if (settings.secretFile() != null) {
-            context.authenticator(SharedSecret.ofFile(settings.secretFile()));
-        }
-        return new KvCluster(CairnClient.connect(context), writes, settings.timeoutNs(), console.interruption());
+        return new KvCluster(CairnClient.connect(context), writes, timeoutNs, console.interruption());
     }
 
     /** A command is sent within a session, so that it takes effect once whatever becomes of its leader. */
@@ -185,16 +161,6 @@ final class KvCluster implements KvTarget {
     @Override
     public long timeoutNs() {
         return timeoutNs + GRACE_NS;
-    }
-
-    @Override
-    public void idle() {
-        pause.idle();
-    }
-
-    @Override
-    public void busy() {
-        pause.busy();
     }
 
     @Override

@@ -11,13 +11,14 @@ import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
+import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /**
  * The commands of {@code cairn kv} that do one thing and print its outcome. One thread.
@@ -40,6 +41,7 @@ final class KvCommands implements ReplyHandler {
 
     private final KvTarget node;
     private final Console console;
+    private final IdleStrategy backoff = KvTarget.newIdleStrategy();
     private final Format format;
     private final KeyValueCommands encoder = new KeyValueCommands();
     private final KeyValueReplies replies = new KeyValueReplies();
@@ -59,17 +61,13 @@ final class KvCommands implements ReplyHandler {
     void put(final String keyText, final String valueText) {
         final UnsafeBuffer key = key(keyText);
         final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
-        try (AsyncKeyValue client = node.newClient()) {
-            call(client, () -> client.put(TABLE, key, 0, key.capacity(), value, 0, value.capacity()));
-        }
+        call(client -> client.put(TABLE, key, 0, key.capacity(), value, 0, value.capacity()));
         answerIndex();
     }
 
     void delete(final String keyText) {
         final UnsafeBuffer key = key(keyText);
-        try (AsyncKeyValue client = node.newClient()) {
-            call(client, () -> client.delete(TABLE, key, 0, key.capacity()));
-        }
+        call(client -> client.delete(TABLE, key, 0, key.capacity()));
         answerIndex();
     }
 
@@ -79,9 +77,7 @@ final class KvCommands implements ReplyHandler {
 
     void get(final String keyText) {
         final UnsafeBuffer key = key(keyText);
-        try (AsyncKeyValue client = node.newClient()) {
-            call(client, () -> client.get(TABLE, key, 0, key.capacity()));
-        }
+        call(client -> client.get(TABLE, key, 0, key.capacity()));
         if (status == ApplyStatus.NOT_FOUND) {
             throw new CliFailure("no such key: " + Escapes.text(key.byteArray()));
         }
@@ -101,9 +97,7 @@ final class KvCommands implements ReplyHandler {
     void increment(final String keyText, final long delta) {
         final UnsafeBuffer key = key(keyText);
         final int length = encoder.encodeIncrement(scratch, 0, TABLE, key, 0, key.capacity(), delta);
-        try (AsyncKeyValue client = node.newClient()) {
-            call(client, () -> client.command(scratch, 0, length));
-        }
+        call(client -> client.command(scratch, 0, length));
         final long sum = replies.wrap(new UnsafeBuffer(body), 0, body.length).number();
         console.answer(format.json() ? new Json().object().put("value", sum).put("index", index).endObject().toString() : Long.toString(sum));
     }
@@ -115,9 +109,7 @@ final class KvCommands implements ReplyHandler {
         final int length = encoder.encodeCompareAndSet(
             scratch, 0, TABLE, new Bytes().wrap(key, 0, key.capacity()), new Bytes().wrap(expected, 0, expected.capacity()),
             new Bytes().wrap(value, 0, value.capacity()), 0);
-        try (AsyncKeyValue client = node.newClient()) {
-            call(client, () -> client.command(scratch, 0, length));
-        }
+        call(client -> client.command(scratch, 0, length));
         final boolean isSet = status == ApplyStatus.OK;
         console.answer(format.json() ? new Json().object().put("set", isSet).put("index", index).endObject().toString() :
             (isSet ? "OK index=" : "NO index=") + index);
@@ -212,13 +204,19 @@ final class KvCommands implements ReplyHandler {
         }
     }
 
-    private void call(final AsyncKeyValue client, final LongSupplier request) {
+    private void call(final ToLongFunction<AsyncKeyValue> request) {
+        try (AsyncKeyValue client = node.newClient()) {
+            call(client, request);
+        }
+    }
+
+    private void call(final AsyncKeyValue client, final ToLongFunction<AsyncKeyValue> request) {
         final long deadlineNs = System.nanoTime() + node.timeoutNs();
         answered = false;
-        long correlationId = request.getAsLong();
+        long correlationId = request.applyAsLong(client);
         while (correlationId == ReplyStatus.BACK_PRESSURED || correlationId == ReplyStatus.NOT_LEADER) {
             await(client, deadlineNs, "the engine is busy, nothing was done; try again, or raise --timeout");
-            correlationId = request.getAsLong();
+            correlationId = request.applyAsLong(client);
         }
         if (correlationId < 0) {
             refuse(client, (int)correlationId);
@@ -239,7 +237,7 @@ final class KvCommands implements ReplyHandler {
 
     private void await(final AsyncKeyValue client, final long deadlineNs, final String late) {
         if (client.poll(this, 1) > 0) {
-            node.busy();
+            backoff.reset();
             return;
         }
         if (!node.isServing()) {
@@ -248,7 +246,7 @@ final class KvCommands implements ReplyHandler {
         if (System.nanoTime() - deadlineNs > 0) {
             throw new CliFailure(late);
         }
-        node.idle();
+        backoff.idle();
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.ReadFrom;
 import org.agrona.SystemUtil;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -9,13 +11,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 /**
  * {@code cairn kv …}: the key-value state of a data directory, opened by this process.
@@ -29,7 +30,8 @@ import java.util.Map;
         "Write commands create the directory; read commands do not. Keys and values are bytes; arguments are used exactly as typed."
     })
 final class KvGroup {
-    private final CairnCommand root;
+    @ParentCommand
+    private CairnCommand root;
 
     @Spec
     private CommandSpec spec;
@@ -41,11 +43,8 @@ final class KvGroup {
         description = "Some or all cluster members, with the addresses they were started with.")
     private String cluster;
 
-    @Option(names = "--secret-file", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "File with the cluster's secret.")
-    private Path secretFile;
-
     @Mixin
-    private final MtuOption mtu = new MtuOption();
+    private ConnectionOptions connection;
 
     @Option(names = "--cluster-id", scope = ScopeType.INHERIT, paramLabel = "HEX", description = "Fail unless the cluster has this id.")
     private String clusterId;
@@ -59,18 +58,12 @@ final class KvGroup {
         description = "Uses buffers for values of 2 to 8 MiB with a cluster whose wal.record.max allows them.")
     private boolean largeValues;
 
-    @Option(names = "--profile", scope = ScopeType.INHERIT, paramLabel = "NAME", description = "Configuration profile (see cairn profile list).")
-    private String profile;
+    @Mixin
+    private ConfigurationOptions configuration;
 
     @Option(names = "--durability", scope = ScopeType.INHERIT, paramLabel = "LEVEL",
         description = "Durability of acknowledged writes: os, group or interval (see cairn profile explain durability).")
     private String durability;
-
-    @Option(names = "--config", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "Properties file that overrides the profile.")
-    private Path config;
-
-    @Option(names = "--set", scope = ScopeType.INHERIT, paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
-    private final Map<String, String> values = new LinkedHashMap<>();
 
     @Option(names = "--timeout", scope = ScopeType.INHERIT, paramLabel = "DURATION", defaultValue = "30s", converter = DurationNs.class,
         description = "How long to wait for an answer (default: ${DEFAULT-VALUE}).")
@@ -79,10 +72,6 @@ final class KvGroup {
     @Option(names = "--escaped", scope = ScopeType.INHERIT,
         description = "Keys and values, given and printed, in the notation of batch: \\t, \\n, \\\\ and \\xNN.")
     private boolean escaped;
-
-    KvGroup(final CairnCommand root) {
-        this.root = root;
-    }
 
     /** Reads a duration in Aeron's notation. */
     static final class DurationNs implements ITypeConverter<Long> {
@@ -111,20 +100,19 @@ final class KvGroup {
         if (dataDir == null) {
             throw refused("name the data directory with --data-dir, or a cluster with --cluster");
         }
-        final String remote = secretFile != null ? "--secret-file" : clusterId != null ? "--cluster-id" :
-            readFrom != null ? "--read-from" : largeValues ? "--large-values" : mtu.isGiven() ? "--mtu" : null;
+        connection.refuseIfGiven(subcommand());
+        final String remote = clusterId != null ? "--cluster-id" : readFrom != null ? "--read-from" : largeValues ? "--large-values" : null;
         if (remote != null) {
             throw refused(remote + " is for a cluster: name it with --cluster");
         }
         if (durability != null) {
-            values.put("durability", durability);
+            configuration.values.put("durability", durability);
         }
-        return KvNode.open(new KvNode.Settings(dataDir, profile, config, values, timeoutNs), purpose, root.console());
+        return KvNode.open(dataDir, configuration, timeoutNs, purpose, root.console());
     }
 
     private KvTarget openCluster(final KvNode.Purpose purpose, final boolean isNamed) {
-        final String local = dataDir != null ? "--data-dir" : profile != null ? "--profile" : durability != null ? "--durability" :
-            config != null ? "--config" : values.isEmpty() ? null : "--set";
+        final String local = dataDir != null ? "--data-dir" : durability != null ? "--durability" : configuration.firstGiven();
         if (local != null) {
             throw refused(local + " is for a directory that this process opens: leave it out with --cluster");
         }
@@ -139,10 +127,8 @@ final class KvGroup {
         if (purpose == KvNode.Purpose.WRITE && readFrom != null && readFrom != ReadFrom.LEADER) {
             throw refused("--read-from=" + readFrom + " is for get and scan: only the leader takes this command");
         }
-        final ReadFrom from = readFrom == null ? ReadFrom.LEADER : readFrom;
-        return KvCluster.open(
-            new KvCluster.Settings(cluster, id, secretFile, timeoutNs, from, largeValues, mtu.length()),
-            purpose == KvNode.Purpose.WRITE, isNamed, root.console());
+        final CairnClientContext context = connection.context(cluster).clusterId(id).readFrom(readFrom == null ? ReadFrom.LEADER : readFrom);
+        return KvCluster.open(context, timeoutNs, largeValues, purpose == KvNode.Purpose.WRITE, isNamed, root.console());
     }
 
     private KvCommands commands(final KvTarget node) {
@@ -150,7 +136,11 @@ final class KvGroup {
     }
 
     private ParameterException refused(final String message) {
-        return new ParameterException(spec.commandLine().getParseResult().subcommand().commandSpec().commandLine(), message);
+        return new ParameterException(subcommand(), message);
+    }
+
+    private CommandLine subcommand() {
+        return spec.commandLine().getParseResult().subcommand().commandSpec().commandLine();
     }
 
     @Command(name = "put", description = "Sets a key.")

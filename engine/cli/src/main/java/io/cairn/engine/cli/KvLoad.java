@@ -6,6 +6,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueCommands;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.FileInputStream;
@@ -45,6 +46,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
 
     private final String name;
     private final Console console;
+    private final IdleStrategy backoff = KvTarget.newIdleStrategy();
     private final boolean json;
     private final Form form;
     private final Cells cells;
@@ -319,7 +321,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
 
     private void await(final KvTarget node, final AsyncKeyValue client) {
         if (poll(client) > 0) {
-            node.busy();
+            backoff.reset();
             progress(System.nanoTime(), false);
             return;
         }
@@ -327,7 +329,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
             report(true);
             throw new CliFailure(name + ": stopped after line " + acked + ": " + node.reasonOfEnd());
         }
-        node.idle();
+        backoff.idle();
     }
 
     /** A refusal overtakes the outcomes of lines before it: lines count as far as the first that was refused, whatever took effect behind it. */

@@ -1,12 +1,9 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.ConfigurationBuilder;
-import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.node.storage.MachineIdentity;
 import io.cairn.engine.node.storage.NodeStorage;
@@ -24,7 +21,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -40,22 +36,9 @@ final class KvNode implements KvTarget {
         READ, WRITE
     }
 
-    /**
-     * What the command line says.
-     *
-     * @param dataDir   data directory.
-     * @param profile   name, or null.
-     * @param config    properties file, or null.
-     * @param values    overrides.
-     * @param timeoutNs how long an answer may take.
-     */
-    record Settings(Path dataDir, String profile, Path config, Map<String, String> values, long timeoutNs) {
-    }
-
     private final StorageEngine engine;
     private final long timeoutNs;
     private final Interruption interruption;
-    private final Pause pause = new Pause();
 
     private KvNode(final StorageEngine engine, final long timeoutNs, final Interruption interruption) {
         this.engine = engine;
@@ -64,25 +47,19 @@ final class KvNode implements KvTarget {
         interruption.hold(true);
     }
 
-    static KvNode open(final Settings settings, final Purpose purpose, final Console console) {
-        checkDirectory(settings, purpose);
-        final EngineContext context = new EngineContext()
-            .dataDirectory(settings.dataDir())
-            .configurationFile(settings.config())
-            .profile(settings.profile());
-        settings.values().forEach(context::set);
-        final StorageEngine engine = conclude(() -> StorageEngine.launch(context));
+    /** @param timeoutNs how long an answer may take. */
+    static KvNode open(final Path dir, final ConfigurationOptions configuration, final long timeoutNs, final Purpose purpose, final Console console) {
+        checkDirectory(dir, conclude(configuration::conclude).directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY)), purpose);
+        final StorageEngine engine = conclude(() -> StorageEngine.launch(configuration.context(dir)));
         engine.warnings().forEach(warning -> console.err().println("cairn: warning: " + Explanation.oneLine(warning)));
         // The other fallbacks cost only speed, which is not worth a line for every command.
         Fallbacks.taken().stream().filter(fallback -> Fallbacks.NATIVE_CODE.equals(fallback.name()))
             .forEach(fallback -> console.err().println("cairn: warning: " + fallback.message()));
-        return new KvNode(engine, settings.timeoutNs(), console.interruption());
+        return new KvNode(engine, timeoutNs, console.interruption());
     }
 
     /** What is missing, or is somebody else's, is said before anything is made. */
-    private static void checkDirectory(final Settings settings, final Purpose purpose) {
-        final Path dir = settings.dataDir();
-        final Path wal = walDirectory(settings);
+    private static void checkDirectory(final Path dir, final Path wal, final Purpose purpose) {
         if (!Files.exists(dir)) {
             if (purpose == Purpose.READ) {
                 throw new CliFailure(dir + ": no such directory; name an existing data directory (kv put and kv load make one)");
@@ -125,12 +102,6 @@ final class KvNode implements KvTarget {
         if (parent != null && !Files.isWritable(parent)) {
             throw new CliFailure(dir + ": cannot be created: " + parent + " cannot be written to; change its permissions, or name another directory");
         }
-    }
-
-    private static Path walDirectory(final Settings settings) {
-        final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(settings.profile()).file(settings.config());
-        settings.values().forEach(builder::set);
-        return conclude(builder::conclude).directory(ConfigKeys.WAL_DIR, settings.dataDir().resolve(NodeStorage.WAL_DIRECTORY));
     }
 
     /** What code sets was said on the command line. */
@@ -196,16 +167,6 @@ final class KvNode implements KvTarget {
     @Override
     public long timeoutNs() {
         return timeoutNs;
-    }
-
-    @Override
-    public void idle() {
-        pause.idle();
-    }
-
-    @Override
-    public void busy() {
-        pause.busy();
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.cairn.engine.cli;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.embedded.EmbeddedClient;
+import org.agrona.concurrent.BackoffIdleStrategy;
+import org.agrona.concurrent.IdleStrategy;
 
 /**
  * Whose keys the commands of {@code cairn kv} read and write: those of a directory that this process has opened, or of a cluster. One thread.
@@ -13,6 +15,11 @@ interface KvTarget extends AutoCloseable {
     interface Rows {
         /** @return false for no more. */
         boolean onRow(byte[] key, byte[] value);
+    }
+
+    /** For a loop that polls for replies: spins, then yields, then parks for 20 µs at a time. */
+    static IdleStrategy newIdleStrategy() {
+        return new BackoffIdleStrategy(100, 20, 20_000, 20_000);
     }
 
     /** @return a client for the command; closed by whoever asked. */
@@ -38,12 +45,6 @@ interface KvTarget extends AutoCloseable {
 
     /** @return how long an answer may take. */
     long timeoutNs();
-
-    /** Nothing arrived: wait a little, longer as it goes on. */
-    void idle();
-
-    /** Something arrived. */
-    void busy();
 
     @Override
     void close();

@@ -1,22 +1,23 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.ClusterContext;
-import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.ConfigurationFile;
+import org.agrona.CloseHelper;
 import org.agrona.nio.TransportPoller;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +46,8 @@ final class NodeCommand implements Runnable {
     private static final int LOCAL_PORTS = 10;
     private static final String LOOPBACK = "127.0.0.1:";
 
-    private final CairnCommand root;
+    @ParentCommand
+    private CairnCommand root;
 
     @Spec
     private CommandSpec spec;
@@ -63,11 +65,8 @@ final class NodeCommand implements Runnable {
         description = "Bootstrap a new cluster with the other listed members; ignored if the directory already belongs to one.")
     private boolean bootstrap;
 
-    @Option(names = "--profile", paramLabel = "NAME", description = "Configuration profile (see cairn profile list).")
-    private String profile;
-
-    @Option(names = "--config", paramLabel = "FILE", description = "Properties file: keys of this command and of the engine.")
-    private Path config;
+    @Mixin
+    private ConfigurationOptions configuration;
 
     @Option(names = "--secret-file", paramLabel = "FILE",
         description = "File with the secret that clients and members authenticate with; the same for all.")
@@ -77,16 +76,13 @@ final class NodeCommand implements Runnable {
         description = "Local address to listen on, such as 0.0.0.0, if this member's address in --members is forwarded to it (cluster.bind).")
     private String bind;
 
-    @Option(names = "--mtu", paramLabel = "BYTES", converter = MtuOption.Length.class,
+    @Option(names = "--mtu", paramLabel = "BYTES", converter = ConnectionOptions.Mtu.class,
         description = "Longest UDP payload that this member sends, a multiple of 32 (cluster.mtu; default: 1216, or 8192 on the loopback).")
     private Integer mtuLength;
 
     @Option(names = "--log-level", paramLabel = "LEVEL",
         description = "Minimum level of the events logged to standard error: off, error, warn, info (the default) or debug.")
     private EventLines.Level logLevel;
-
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
-    private final Map<String, String> values = new LinkedHashMap<>();
 
     @Option(names = "--local-cluster", paramLabel = "COUNT",
         description = "For testing: run COUNT members in this process on the loopback, with their data under the data directory.")
@@ -96,13 +92,9 @@ final class NodeCommand implements Runnable {
         description = "First port of a local cluster, ten for each member (default: ${DEFAULT-VALUE}).")
     private int port;
 
-    NodeCommand(final CairnCommand root) {
-        this.root = root;
-    }
-
     @Override
     public void run() {
-        if (config != null) {
+        if (configuration.file != null) {
             readFile();
         }
         EventLines.show(logLevel);
@@ -110,10 +102,10 @@ final class NodeCommand implements Runnable {
             throw refused("name the data directory with --data-dir");
         }
         if (bind != null) {
-            values.put(ConfigKeys.CLUSTER_BIND.name(), bind);
+            configuration.values.put(ConfigKeys.CLUSTER_BIND.name(), bind);
         }
         if (mtuLength != null) {
-            values.put(ConfigKeys.CLUSTER_MTU.name(), mtuLength.toString());
+            configuration.values.put(ConfigKeys.CLUSTER_MTU.name(), mtuLength.toString());
         }
         if (localCluster == null) {
             runMember();
@@ -128,23 +120,23 @@ final class NodeCommand implements Runnable {
 
     /** What the command line says comes before. */
     private void readFile() {
-        final ConfigurationFile file = ConfigurationFile.read(config);
+        final ConfigurationFile file = ConfigurationFile.read(configuration.file);
         for (final String name : file.names()) {
             if (name.startsWith(ConfigurationBuilder.NODE_PREFIX) && !FILE_KEYS.contains(name.substring(ConfigurationBuilder.NODE_PREFIX.length()))) {
                 throw new CliFailure(
-                    "configuration file " + config + ": unknown key " + name + "; there are node." + String.join(", node.", FILE_KEYS));
+                    "configuration file " + configuration.file + ": unknown key " + name + "; there are node." + String.join(", node.", FILE_KEYS));
             }
         }
         id = id == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "id") : id;
         members = members == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "members") : members;
-        profile = profile == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "profile") : profile;
+        configuration.profile = configuration.profile == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "profile") : configuration.profile;
         dataDir = otherwise(dataDir, file, "data-dir");
         secretFile = otherwise(secretFile, file, "secret-file");
-        final String founds = file.word(ConfigurationBuilder.NODE_PREFIX + "bootstrap");
-        if (founds != null && !"true".equalsIgnoreCase(founds) && !"false".equalsIgnoreCase(founds)) {
-            throw new CliFailure("configuration file " + config + ": node.bootstrap=" + founds + " is not true, false");
+        final String bootstraps = file.word(ConfigurationBuilder.NODE_PREFIX + "bootstrap");
+        if (bootstraps != null && !"true".equalsIgnoreCase(bootstraps) && !"false".equalsIgnoreCase(bootstraps)) {
+            throw new CliFailure("configuration file " + configuration.file + ": node.bootstrap=" + bootstraps + " is not true, false");
         }
-        bootstrap |= Boolean.parseBoolean(founds);
+        bootstrap |= Boolean.parseBoolean(bootstraps);
         logLevel = logLevel == null ? level(file) : logLevel;
     }
 
@@ -156,7 +148,7 @@ final class NodeCommand implements Runnable {
             }
         }
         if (said != null) {
-            throw new CliFailure("configuration file " + config + ": node.log-level=" + said + " is not off, error, warn, info, debug");
+            throw new CliFailure("configuration file " + configuration.file + ": node.log-level=" + said + " is not off, error, warn, info, debug");
         }
         return null;
     }
@@ -229,15 +221,13 @@ final class NodeCommand implements Runnable {
         }
     }
 
-    private StorageEngine launch(final int self, final Map<Integer, String> list, final Path directory, final boolean founds) {
-        final ClusterContext cluster = new ClusterContext().memberId(self).bootstrap(founds);
+    private StorageEngine launch(final int self, final Map<Integer, String> list, final Path directory, final boolean bootstraps) {
+        final ClusterContext cluster = new ClusterContext().memberId(self).bootstrap(bootstraps);
         list.forEach(cluster::member);
         if (secretFile != null) {
             cluster.authenticator(SharedSecret.ofFile(secretFile));
         }
-        final EngineContext context = new EngineContext().dataDirectory(directory).profile(profile).configurationFile(config).cluster(cluster);
-        values.forEach(context::set);
-        return KvNode.conclude(() -> StorageEngine.launch(context));
+        return KvNode.conclude(() -> StorageEngine.launch(configuration.context(directory).cluster(cluster)));
     }
 
     /** Keeps members running, and closes them. One thread. */
@@ -268,17 +258,10 @@ final class NodeCommand implements Runnable {
 
         @Override
         public void close() {
-            RuntimeException failure = null;
-            for (final StorageEngine engine : engines) {
-                try {
-                    engine.close();
-                } catch (final RuntimeException ex) {
-                    failure = ex;
-                }
-            }
-            console.interruption().hold(false);
-            if (failure != null) {
-                throw failure;
+            try {
+                CloseHelper.closeAll(engines);
+            } finally {
+                console.interruption().hold(false);
             }
         }
     }

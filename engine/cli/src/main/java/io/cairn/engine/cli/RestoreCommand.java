@@ -5,6 +5,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.snapshot.SnapshotManifest;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.List;
-import java.util.Map;
 
 /**
  * {@code cairn restore}: a new data directory from a backup.
@@ -52,14 +52,8 @@ final class RestoreCommand implements Runnable {
     @Option(names = "--list", description = "Only list the entries and times that can be restored.")
     private boolean isListing;
 
-    @Option(names = "--profile", paramLabel = "NAME", description = "Profile that the node will run with.")
-    private String profile;
-
-    @Option(names = "--config", paramLabel = "FILE", description = "Configuration that the node will run with.")
-    private Path config;
-
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
-    private Map<String, String> values;
+    @Mixin
+    private ConfigurationOptions configuration;
 
     @Override
     public void run() {
@@ -76,11 +70,7 @@ final class RestoreCommand implements Runnable {
             list(source.ranges());
             return;
         }
-        final EngineContext context = new EngineContext().dataDirectory(dataDir).profile(profile).configurationFile(config);
-        if (values != null) {
-            values.forEach(context::set);
-        }
-        print(KvNode.conclude(() -> restore(source, context, point)));
+        print(KvNode.conclude(() -> restore(source, configuration.context(dataDir), point)));
     }
 
     private RestorePoint point() {

@@ -7,8 +7,11 @@ import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.concurrent.IdleStrategy;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,7 +28,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
 
 /**
  * {@code cairn snapshot list|show|verify|take}: all but the last read the directory of a node that runs or is stopped, and change nothing.
@@ -34,8 +36,6 @@ import java.util.function.Supplier;
 final class SnapshotGroup {
     private static final String ROOM = "snapshots";
     private static final String DIR = "Data directory or snapshot directory.";
-
-    private final Supplier<StorageIo> files;
 
     @ParentCommand
     private CairnCommand root;
@@ -46,19 +46,9 @@ final class SnapshotGroup {
     @Option(names = "--data-dir", paramLabel = "DIR", scope = ScopeType.INHERIT, description = "Same as DIR.")
     private Path dataDir;
 
-    /**
-     * A group over files.
-     *
-     * @param files asked for once a command runs: the port to the real ones is dear to load.
-     */
-    SnapshotGroup(final Supplier<StorageIo> files) {
-        this.files = files;
-    }
-
     @Command(name = "list", description = "Lists the snapshots, the oldest first.")
     void list(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
-        final StorageIo io = files.get();
-        final SnapshotVerifier verifier = new SnapshotVerifier(io);
+        final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
         final Path dir = DirectoryArgument.of(subcommand("list"), dataDir, words).room(ROOM);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
         if (!root.isJson()) {
@@ -87,8 +77,7 @@ final class SnapshotGroup {
     @Command(name = "show", description = "Shows the manifest of a snapshot and its files.")
     void show(@Parameters(arity = "0..2", paramLabel = "DIR|NAME",
         description = "Data directory or snapshot directory, then the name of a snapshot (default: the newest).") final List<String> words) {
-        final StorageIo io = files.get();
-        final SnapshotVerifier verifier = new SnapshotVerifier(io);
+        final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
         final DirectoryArgument argument = DirectoryArgument.of(subcommand("show"), dataDir, words);
         final Path dir = argument.room(ROOM);
         final SnapshotManifest manifest = verifier.manifest(dir, chosen(verifier, dir, argument).get(0));
@@ -129,7 +118,7 @@ final class SnapshotGroup {
         + "Exit code 1 if anything is wrong, or if there is no snapshot.")
     void verify(@Parameters(arity = "0..*", paramLabel = "DIR|NAME",
         description = "Data directory or snapshot directory, then names of snapshots (default: all).") final List<String> words) {
-        final StorageIo io = files.get();
+        final StorageIo io = new MappedStorageIo();
         final SnapshotVerifier verifier = new SnapshotVerifier(io);
         final DirectoryArgument argument = DirectoryArgument.of(subcommand("verify"), dataDir, words);
         final Path dir = argument.room(ROOM);
@@ -186,20 +175,15 @@ final class SnapshotGroup {
             "The next start restores it and applies only the log after it."})
     void take(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory.") final List<String> words,
-        @Option(names = "--profile", paramLabel = "NAME", description = "Configuration profile (see cairn profile list).") final String profile,
-        @Option(names = "--config", paramLabel = "FILE", description = "Properties file that overrides the profile.") final Path config,
-        @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
-        final Map<String, String> values) {
+        @Mixin final ConfigurationOptions configuration) {
         final Path dir = DirectoryArgument.of(subcommand("take"), dataDir, words).directory();
-        final KvNode.Settings settings = new KvNode.Settings(dir, profile, config, values == null ? Map.of() : values, 0);
         final SnapshotManifest manifest;
-        try (KvNode node = KvNode.open(settings, KvNode.Purpose.READ, root.console())) {
+        try (KvNode node = KvNode.open(dir, configuration, 0, KvNode.Purpose.READ, root.console())) {
             final CompletableFuture<SnapshotManifest> taken = node.engine().takeSnapshot();
+            final IdleStrategy backoff = KvTarget.newIdleStrategy();
             while (!taken.isDone() && node.engine().isServing()) {
                 // In invoker mode this is what drives the engine.
-                if (node.engine().doWork() == 0) {
-                    node.idle();
-                }
+                backoff.idle(node.engine().doWork());
             }
             manifest = taken(taken, node);
         }

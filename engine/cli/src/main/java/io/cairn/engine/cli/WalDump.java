@@ -10,6 +10,7 @@ import picocli.CommandLine.Option;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Locale;
 
 /**
@@ -17,7 +18,6 @@ import java.util.Locale;
  */
 final class WalDump {
     private static final String[] TYPES = {"0", "COMMAND", "NO_OP", "CONFIGURATION", "TICK", "SESSION"};
-    private static final char[] DIGITS = "0123456789abcdef".toCharArray();
 
     private final WalInspector inspector;
     private final Selection selection;
@@ -146,11 +146,8 @@ final class WalDump {
     }
 
     private static String hex(final DirectBuffer payload, final int length) {
-        final char[] text = new char[2 * length];
-        for (int i = 0; i < length; i++) {
-            text[2 * i] = DIGITS[payload.getByte(i) >> 4 & 0xf];
-            text[2 * i + 1] = DIGITS[payload.getByte(i) & 0xf];
-        }
-        return new String(text);
+        final byte[] bytes = new byte[length];
+        payload.getBytes(0, bytes);
+        return HexFormat.of().formatHex(bytes);
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.wal.WalFinding;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.WalRehearsal;
 import io.cairn.wal.WalVerification;
+import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -17,7 +18,6 @@ import picocli.CommandLine.Spec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Supplier;
 
 /**
  * {@code cairn wal dump|verify|replay}: reads the log of a node and changes nothing.
@@ -26,8 +26,6 @@ import java.util.function.Supplier;
 final class WalGroup {
     private static final String ROOM = "wal";
     private static final String DIR = "Data directory or log directory.";
-
-    private final Supplier<StorageIo> files;
 
     @ParentCommand
     private CairnCommand root;
@@ -38,19 +36,10 @@ final class WalGroup {
     @Option(names = "--data-dir", paramLabel = "DIR", scope = ScopeType.INHERIT, description = "Same as DIR.")
     private Path dataDir;
 
-    /**
-     * A group over files.
-     *
-     * @param files asked for once a command runs: the port to the real ones is dear to load.
-     */
-    WalGroup(final Supplier<StorageIo> files) {
-        this.files = files;
-    }
-
     @Command(name = "dump", description = "Shows segments and records, damaged ones included.")
     void dump(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words, @Mixin final WalDump.Selection selection) {
-        final StorageIo io = files.get();
+        final StorageIo io = new MappedStorageIo();
         final Path dir = DirectoryArgument.of(subcommand("dump"), dataDir, words).room(ROOM);
         new WalDump(log(io, dir), selection, root).run(dir);
     }
@@ -60,7 +49,7 @@ final class WalGroup {
         "Leftovers of a crash that the next start recovers without loss are reported, but are not errors.",
         "Stop the node first: writes in progress are reported as damage."})
     void verify(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
-        final StorageIo io = files.get();
+        final StorageIo io = new MappedStorageIo();
         final Path dir = DirectoryArgument.of(subcommand("verify"), dataDir, words).room(ROOM);
         log(io, dir);
         final WalVerification verification = WalRehearsal.verify(io, dir);
@@ -104,7 +93,7 @@ final class WalGroup {
         final CommandSpec subcommand = subcommand("replay");
         final DirectoryArgument argument = DirectoryArgument.of(subcommand, dataDir, words);
         argument.room(ROOM);
-        new WalReplay(files.get(), options, root).run(argument.directory(), subcommand);
+        new WalReplay(new MappedStorageIo(), options, root).run(argument.directory(), subcommand);
     }
 
     private static WalInspector log(final StorageIo io, final Path dir) {

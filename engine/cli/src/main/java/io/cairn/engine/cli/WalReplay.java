@@ -1,12 +1,11 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.config.ConfigurationBuilder;
-import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.SavedText;
 import io.cairn.engine.replay.DigestList;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.wal.io.StorageIo;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -16,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -76,14 +74,8 @@ final class WalReplay {
                 + "The first index that differs is named, with exit code 1.")
         private Path compare;
 
-        @Option(names = "--profile", paramLabel = "NAME", description = "Configuration profile of the node (see cairn profile list).")
-        private String profile;
-
-        @Option(names = "--config", paramLabel = "FILE", description = "Its properties file, on top of the profile.")
-        private Path config;
-
-        @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
-        private Map<String, String> values;
+        @Mixin
+        private ConfigurationOptions configuration;
 
         private long from(final CommandSpec spec) {
             return switch (fromSnapshot) {
@@ -108,20 +100,6 @@ final class WalReplay {
             }
             return Long.parseLong(text);
         }
-
-        private EffectiveConfiguration configuration() {
-            final ConfigurationBuilder builder = EffectiveConfiguration.builder();
-            if (profile != null) {
-                builder.profile(profile);
-            }
-            if (config != null) {
-                builder.file(config);
-            }
-            if (values != null) {
-                values.forEach(builder::set);
-            }
-            return builder.conclude();
-        }
     }
 
     void run(final Path dir, final CommandSpec spec) throws IOException {
@@ -136,7 +114,7 @@ final class WalReplay {
         if (options.compare != null) {
             readGiven();
         }
-        context.configuration(options.configuration());
+        context.configuration(options.configuration.conclude());
         if (options.machine != null) {
             context.stateMachine(MachineClass.of(options.machine, options.classPath));
         }
@@ -257,11 +235,11 @@ final class WalReplay {
         replay.findings().forEach(finding -> json.add(finding.toString()));
         json.endArray();
         if (options.compare == null) {
-            json.putNull("compared");
+            json.put("compared", null);
         } else {
             json.object("compared").put("given", given.size()).put("compared", comparedCount);
             if (firstDifference == null) {
-                json.putNull("firstDifference");
+                json.put("firstDifference", null);
             } else {
                 json.object("firstDifference").put("index", firstDifference.index()).put("here", firstDifference.hex())
                     .put("given", hex(given.get(firstDifference.index()))).endObject();

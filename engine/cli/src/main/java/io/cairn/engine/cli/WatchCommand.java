@@ -1,14 +1,12 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
-import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ChangeStream;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
-import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.node.storage.History;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.DirectBuffer;
@@ -21,7 +19,6 @@ import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
@@ -56,11 +53,8 @@ final class WatchCommand implements Runnable {
         description = "Some or all cluster members, with the addresses they were started with.")
     private String cluster;
 
-    @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
-    private Path secretFile;
-
     @Mixin
-    private final MtuOption mtu = new MtuOption();
+    private ConnectionOptions connection;
 
     @Option(names = "--from", paramLabel = "INDEX", description = "First entry of the log (default: what is committed from now on).")
     private Long fromIndex;
@@ -99,14 +93,10 @@ final class WatchCommand implements Runnable {
             }
             requiredHistoryId = Long.parseUnsignedLong(history.replaceFirst("(?i)^0x", ""), 16);
         }
-        final CairnClientContext context = new CairnClientContext().cluster(cluster).mtu(mtu.length());
-        if (secretFile != null) {
-            context.authenticator(SharedSecret.ofFile(secretFile));
-        }
         final Interruption interruption = root.console().interruption();
         interruption.expect();
         interruption.hold(true);
-        try (CairnClient client = CairnClient.connect(context); KeyValueStore store = client.keyValueStore()) {
+        try (CairnClient client = CairnClient.connect(connection.context(cluster)); KeyValueStore store = client.keyValueStore()) {
             watch(client, store, interruption);
         } finally {
             interruption.hold(false);

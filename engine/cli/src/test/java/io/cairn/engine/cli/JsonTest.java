@@ -8,7 +8,7 @@ class JsonTest {
     @Test
     void shouldWriteNestedDocuments() {
         final String text = new Json().object().put("a", 1L).object("b").put("c", "d").endObject().array("e").add("f").add(2).object().endObject()
-            .array().endArray().endArray().put("g", true).put("h", 0.5).putNull("i").put("j", (String)null).endObject().toString();
+            .array().endArray().endArray().put("g", true).put("h", 0.5).put("i", null).put("j", null).endObject().toString();
         assertEquals("{\"a\": 1, \"b\": {\"c\": \"d\"}, \"e\": [\"f\", 2, {}, []], \"g\": true, \"h\": 0.5, \"i\": null, \"j\": null}", text);
     }
 

@@ -1,0 +1,40 @@
+package io.cairn.engine.cli;
+
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.config.ConfigurationBuilder;
+import io.cairn.engine.config.EffectiveConfiguration;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** {@code --profile}, {@code --config} and {@code --set}, for every command that opens a data directory. */
+final class ConfigurationOptions {
+    @Option(names = "--profile", scope = ScopeType.INHERIT, paramLabel = "NAME", description = "Configuration profile (see cairn profile list).")
+    String profile;
+
+    @Option(names = "--config", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "Properties file that overrides the profile.")
+    Path file;
+
+    @Option(names = "--set", scope = ScopeType.INHERIT, paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
+    Map<String, String> values = new LinkedHashMap<>();
+
+    /** @return the name of one of these options that the command line has, or null. */
+    String firstGiven() {
+        return profile != null ? "--profile" : file != null ? "--config" : values.isEmpty() ? null : "--set";
+    }
+
+    EngineContext context(final Path dataDirectory) {
+        final EngineContext context = new EngineContext().dataDirectory(dataDirectory).profile(profile).configurationFile(file);
+        values.forEach(context::set);
+        return context;
+    }
+
+    EffectiveConfiguration conclude() {
+        final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(profile).file(file);
+        values.forEach(builder::set);
+        return builder.conclude();
+    }
+}
