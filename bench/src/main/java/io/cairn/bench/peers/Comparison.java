@@ -2,10 +2,10 @@ package io.cairn.bench.peers;
 
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.Spread;
 import io.cairn.bench.report.Summary;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -151,18 +151,18 @@ public final class Comparison {
 
     private static Result median(final List<Result> results) {
         final Result sample = results.get(0);
-        final double rate = Summary.medianOf(results.stream().mapToDouble(Result::achievedRate).sorted().toArray());
+        final double rate = Spread.of(results, Summary.RATE).median();
         final long count = results.stream().mapToLong(Result::count).sum();
         final Double allocated = sample.allocatedBytesPerOperation() == null ? null :
-            Double.valueOf(Summary.medianOf(results.stream().mapToDouble(Result::allocatedBytesPerOperation).sorted().toArray()));
+            Double.valueOf(Spread.of(results.stream().mapToDouble(Result::allocatedBytesPerOperation)).median());
         return new Result(sample.operation(), sample.mode(), sample.rate(), rate, count, latency(results), allocated, more(results));
     }
 
     /** Fields that count something are figures as well. */
     private static Map<String, Object> more(final List<Result> results) {
         final Map<String, Object> more = new LinkedHashMap<>(results.get(0).more());
-        more.replaceAll((name, value) -> value instanceof Long ? (Object) Math.round(Summary.medianOf(
-            results.stream().mapToDouble(result -> ((Number) result.more().getOrDefault(name, value)).doubleValue()).sorted().toArray())) : value);
+        more.replaceAll((name, value) -> value instanceof Long ? (Object) Math.round(Spread.of(
+            results.stream().mapToDouble(result -> ((Number) result.more().getOrDefault(name, value)).doubleValue())).median()) : value);
         return more;
     }
 
@@ -170,13 +170,7 @@ public final class Comparison {
         if (results.stream().anyMatch(result -> result.latency() == null)) {
             return null;
         }
-        final long[] figures = new long[Latency.KEYS.size()];
-        for (int i = 0; i < figures.length; i++) {
-            final int figure = i;
-            final double[] values = results.stream().mapToDouble(result -> result.latency().figures().get(figure)).toArray();
-            Arrays.sort(values);
-            figures[i] = Math.round(Summary.medianOf(values));
-        }
+        final long[] figures = Latency.KEYS.stream().mapToLong(key -> Math.round(Spread.of(results, key).median())).toArray();
         final List<Latency> sorted = results.stream().map(Result::latency).sorted(Comparator.comparingLong(Latency::p50)).toList();
         return new Latency(figures[0], figures[1], figures[2], figures[3], figures[4], figures[5], sorted.get((sorted.size() - 1) / 2).curve());
     }

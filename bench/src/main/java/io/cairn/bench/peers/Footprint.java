@@ -1,9 +1,9 @@
 package io.cairn.bench.peers;
 
+import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.report.Figures;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -154,10 +154,6 @@ public final class Footprint {
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
         }
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        }
+        return DataDirectory.sizeBytes(directory);
     }
 }

@@ -90,7 +90,7 @@ public final class PeersRun {
         }
         for (int run = 0; run < plan.runs(); run++) {
             final String title = "run " + (run + 1) + " of " + plan.runs() + (isForced ? ", forced" : "");
-            progress.accept(title + ": the machine itself");
+            progress.accept(title + ": baselines");
             settleDisk();
             beforeRound.run();
             round(peers, isForced, runs.get(run), title);
@@ -169,8 +169,7 @@ public final class PeersRun {
         more.put(Result.VARIANT, peer.name());
         more.put(Comparison.SHAPE, peer.shape());
         more.putIfAbsent(Comparison.DURABILITY, Turn.durability(isForced));
-        return new Result(result.operation(), result.mode(), result.rate(), result.achievedRate(), result.count(), result.latency(),
-            result.allocatedBytesPerOperation(), more);
+        return result.withMore(more);
     }
 
     private static String reason(final Throwable thrown) {

@@ -188,9 +188,13 @@ public final class Turn {
      * @return what was seen.
      */
     public Result open(final LoadSession session, final String name, final int operation) {
+        return open(session, name, operation, isForced ? plan.forcedRate() : plan.rate());
+    }
+
+    /** The same at another rate. */
+    public Result open(final LoadSession session, final String name, final int operation, final long rate) {
         final OperationMix mix = OperationMix.only(operation);
         final KeyChooser keys = keys();
-        final long rate = isForced ? plan.forcedRate() : plan.rate();
         PhaseOutcome outcome = session.open(mix, keys, rate, plan.warmUpNs());
         if (!isWarmUp) {
             outcome = session.open(mix, keys, rate, plan.durationNs());
@@ -234,10 +238,7 @@ public final class Turn {
         final Long rate,
         final PhaseOutcome outcome,
         final Map<String, Object> more) {
-        if (outcome.failed() > 0 || outcome.tally().unanswered() > 0) {
-            throw new IllegalStateException(named(name) + ' ' + mode + ": " + outcome.failed() + " operations failed, "
-                + outcome.tally().unanswered() + " were never answered");
-        }
+        outcome.requireSuccess(named(name) + ' ' + mode);
         more.put("backPressured", outcome.tally().backPressured());
         final long bytes = outcome.allocatedBytes().values().stream().mapToLong(Long::longValue).sum();
         final long completed = outcome.tally().completed();

@@ -108,13 +108,17 @@ final class Bench implements AutoCloseable {
             progress.say("loading " + Figures.count(data.keys) + " keys: " + 100 * loaded / data.keys + " %");
             final PhaseOutcome outcome = session.closed(
                 OperationMix.only(LoadOperation.PUT), keys, LOAD_WINDOW, LOAD_TIMEOUT_NS, Math.min(LOAD_STEP, data.keys - loaded));
-            if (outcome.failed() > 0 || outcome.tally().unanswered() > 0) {
-                throw new BenchException("loading failed: " + outcome.failed() + " puts were refused ("
-                    + ReplyStatus.explain(target.lastFailedStatus()) + "), " + outcome.tally().unanswered() + " never answered");
-            }
+            requireLoaded(outcome, target);
         }
         loadRate = data.keys * 1e9 / Math.max(1, System.nanoTime() - startNs);
         return loadRate;
+    }
+
+    static void requireLoaded(final PhaseOutcome outcome, final EmbeddedTarget target) {
+        if (outcome.failed() > 0 || outcome.tally().unanswered() > 0) {
+            throw new BenchException("loading failed: " + outcome.failed() + " puts were refused ("
+                + ReplyStatus.explain(target.lastFailedStatus()) + "), " + outcome.tally().unanswered() + " never answered");
+        }
     }
 
     /** Takes the rate over from a client that loaded before this one. */
@@ -149,7 +153,7 @@ final class Bench implements AutoCloseable {
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("durabilityMeaning", engine.durabilityMeaning());
         more.put("findings", findings);
-        more.put("warnings", engine.warnings());
+        more.put("warnings", engine.engine().warnings());
         final List<Floor> machine = new ArrayList<>(floors);
         if (jitter != null) {
             machine.add(Floors.jitter(Floor.JITTER_UNDER_LOAD, jitter));

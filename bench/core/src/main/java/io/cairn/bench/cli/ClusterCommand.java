@@ -18,7 +18,6 @@ import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
-import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.Durability;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
@@ -120,7 +119,7 @@ final class ClusterCommand implements Callable<Integer> {
         }
         cluster.check(spec.commandLine(), inFlight);
         output.check();
-        try (DataDirectory directory = DataDirectory.open(cluster.dataDirectory)) {
+        try (progress; DataDirectory directory = DataDirectory.open(cluster.dataDirectory)) {
             if (join.isAsked()) {
                 return join(directory);
             }
@@ -128,8 +127,6 @@ final class ClusterCommand implements Callable<Integer> {
             try (ClusterRig rig = cluster.launch(directory.path())) {
                 return measure(directory, rig);
             }
-        } finally {
-            progress.done();
         }
     }
 
@@ -138,19 +135,18 @@ final class ClusterCommand implements Callable<Integer> {
         final JoinMeasurement measurement;
         final List<Floor> floors;
         try (Floors meter = new Floors(directory.path(), Bench.recordBytes(cluster.data().bytes()))) {
-            progress.say("the machine itself");
+            progress.say("baselines");
             meter.measureSlice();
             progress.say("starting " + cluster.members + " members");
             try (ProcessCluster rig = (ProcessCluster) cluster.launch(directory.path())) {
-                final EmbeddedTarget target =
-                    new EmbeddedTarget(rig.client().newClient(), cluster.data().bytes(), (int) cluster.keys, cluster.inFlightMax(), 1);
+                final EmbeddedTarget target = newTarget(rig);
                 rig.wake();
                 load(new LoadSession(new RigTarget(rig, target), cluster.inFlightMax(), null, rig.generatorIdle()), target);
                 measurement = new JoinMeasurement(rig, target, cluster, join, rate, durationNs, warmUpNs, progress);
                 measurement.run();
                 target.close();
             }
-            progress.say("the machine itself");
+            progress.say("baselines");
             meter.measureSlice();
             floors = meter.results();
         }
@@ -171,8 +167,7 @@ final class ClusterCommand implements Callable<Integer> {
         final List<Series> series = series();
         final List<List<Result>> byRun = new ArrayList<>();
         final List<Floor> floors = new ArrayList<>();
-        final EmbeddedTarget target =
-            new EmbeddedTarget(rig.client().newClient(), cluster.data().bytes(), (int) cluster.keys, cluster.inFlightMax(), 1);
+        final EmbeddedTarget target = newTarget(rig);
         final LoadSession session = new LoadSession(new RigTarget(rig, target), cluster.inFlightMax(), null, rig.generatorIdle());
         final Histogram aeronRoundTrips = LatencyRecorder.newHistogram();
         try (Floors meter = new Floors(directory.path(), Bench.recordBytes(cluster.data().bytes()),
@@ -181,7 +176,7 @@ final class ClusterCommand implements Callable<Integer> {
             load(session, target);
             warmUp(session);
             for (int run = 1; run <= runs; run++) {
-                progress.say("run " + run + " of " + runs + ": the machine itself");
+                progress.say("run " + run + " of " + runs + ": baselines");
                 rig.rest();
                 meter.measureSlice();
                 measureAeron(aeronRoundTrips);
@@ -200,6 +195,10 @@ final class ClusterCommand implements Callable<Integer> {
         progress.done();
         output.write(spec.commandLine().getOut(), document, Bench.histograms(series));
         return Bench.exitCode(series, target);
+    }
+
+    private EmbeddedTarget newTarget(final ClusterRig rig) {
+        return new EmbeddedTarget(rig.client().newClient(), cluster.data().bytes(), (int) cluster.keys, cluster.inFlightMax(), 1);
     }
 
     private void measureAeron(final Histogram roundTrips) {
@@ -255,12 +254,8 @@ final class ClusterCommand implements Callable<Integer> {
 
     private void load(final LoadSession session, final EmbeddedTarget target) {
         progress.say("loading " + Figures.count(cluster.keys) + " keys");
-        final PhaseOutcome outcome = session.closed(OperationMix.only(LoadOperation.PUT), cluster.sequentialKeys(),
-            (int) inFlight, LOAD_TIMEOUT_NS, cluster.keys);
-        if (outcome.failed() > 0 || outcome.tally().unanswered() > 0) {
-            throw new BenchException("loading failed: " + outcome.failed() + " puts were refused ("
-                + ReplyStatus.explain(target.lastFailedStatus()) + "), " + outcome.tally().unanswered() + " never answered");
-        }
+        Bench.requireLoaded(
+            session.closed(OperationMix.only(LoadOperation.PUT), cluster.sequentialKeys(), (int) inFlight, LOAD_TIMEOUT_NS, cluster.keys), target);
     }
 
     private void warmUp(final LoadSession session) {
@@ -309,12 +304,7 @@ final class ClusterCommand implements Callable<Integer> {
                     + " that of the " + floor.label() + " (" + Figures.nanos(floor.latency().p50()) + ")");
             }
         }
-        for (final Series one : series) {
-            final Result result = one.result();
-            if (result.rate() != null && result.achievedRate() < 0.98 * result.rate()) {
-                findings.add(result.label() + ": only " + Figures.count(result.achievedRate()) + "/s were achieved, so latency is mostly queueing");
-            }
-        }
+        series.forEach(one -> findings.addAll(one.result().shortfall()));
         return findings;
     }
 }

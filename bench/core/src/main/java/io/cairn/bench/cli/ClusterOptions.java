@@ -101,11 +101,8 @@ final class ClusterOptions {
         if (isProcesses) {
             transport = Transport.UDP;
         }
-        final ConfigurationBuilder builder = EffectiveConfiguration.builder();
+        final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(profile);
         try {
-            if (profile != null) {
-                builder.profile(profile);
-            }
             overrides.forEach(builder::set);
             builder.set(ConfigKeys.DURABILITY, durability);
             configuration = (isProcesses ? builder : builder.set(ConfigKeys.THREADING_MODE, ThreadingMode.INVOKER)).conclude();
@@ -138,13 +135,7 @@ final class ClusterOptions {
     }
 
     DataOptions data() {
-        final DataOptions data = new DataOptions();
-        data.keys = keys;
-        data.keyBytes = keyBytes;
-        data.valueBytes = valueBytes;
-        data.distribution = KeyChooser.Distribution.UNIFORM;
-        data.seed = seed;
-        return data;
+        return DataOptions.of(keys, keyBytes, valueBytes, KeyChooser.Distribution.UNIFORM, seed);
     }
 
     KeyChooser sequentialKeys() {
@@ -163,8 +154,8 @@ final class ClusterOptions {
         final String quorum = members > 1 ? " on a majority of the members" : "";
         return switch (durability) {
             case OS -> "handed to the operating system" + quorum + ": survives process crashes, not a power loss";
-            case GROUP -> "forced" + quorum + " before acknowledged, one force per group: survives power loss";
-            case INTERVAL -> "forced every " + configuration.text(ConfigKeys.DURABILITY_INTERVAL) + ": a power loss may take that window";
+            case GROUP -> "fsynced" + quorum + " before acknowledged, by group commit: survives power loss";
+            case INTERVAL -> "fsynced every " + configuration.text(ConfigKeys.DURABILITY_INTERVAL) + ": a power loss may take that window";
         };
     }
 

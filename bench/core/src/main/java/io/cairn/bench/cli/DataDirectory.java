@@ -24,6 +24,7 @@ public final class DataDirectory implements AutoCloseable {
     private final Path path;
     private boolean isTemporary;
     private final Thread onInterrupt;
+    private Path scratch;
 
     private DataDirectory(final Path path, final boolean isTemporary) {
         this.path = path;
@@ -82,12 +83,19 @@ public final class DataDirectory implements AutoCloseable {
         return path;
     }
 
+    /** @return a new, empty directory inside this one, which {@link #close} deletes even if this one is kept. */
+    public Path scratch(final String name) throws IOException {
+        scratch = path.resolve(name);
+        FileTrees.delete(scratch);
+        return Files.createDirectories(scratch);
+    }
+
     /** Keeps a temporary directory: something in it is to be looked at. */
     void keep() {
         isTemporary = false;
     }
 
-    /** Whether what is "forced" here never reaches a disk. */
+    /** Whether an fsync here never reaches a disk. */
     public boolean isInMemory() {
         return MEMORY_FILE_SYSTEMS.contains(MachineFacts.fileSystem(path));
     }
@@ -105,8 +113,8 @@ public final class DataDirectory implements AutoCloseable {
     @Override
     public void close() {
         try {
-            if (isTemporary) {
-                FileTrees.delete(path);
+            if (isTemporary || scratch != null) {
+                FileTrees.delete(isTemporary ? path : scratch);
             }
             Runtime.getRuntime().removeShutdownHook(onInterrupt);
         } catch (final IOException ex) {

@@ -35,6 +35,16 @@ public final class DataOptions {
         description = "Random seed (default: ${DEFAULT-VALUE}).")
     long seed;
 
+    static DataOptions of(final long keys, final long keyBytes, final long valueBytes, final KeyChooser.Distribution distribution, final long seed) {
+        final DataOptions data = new DataOptions();
+        data.keys = keys;
+        data.keyBytes = keyBytes;
+        data.valueBytes = valueBytes;
+        data.distribution = distribution;
+        data.seed = seed;
+        return data;
+    }
+
     void check(final CommandLine commandLine) {
         require(commandLine, keys <= KEYS_MAX, "--keys " + keys + " is more than " + KEYS_MAX);
         require(commandLine, keyBytes >= KeyBytes.KEY_BYTES_MIN && keyBytes <= KEY_BYTES_MAX,

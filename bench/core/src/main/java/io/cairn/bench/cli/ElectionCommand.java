@@ -1,6 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.cluster.LeaderKills;
+import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import picocli.CommandLine.Command;
@@ -79,9 +80,8 @@ final class ElectionCommand implements Callable<Integer> {
         DataOptions.require(spec.commandLine(), kills >= 1, "--kills " + kills + " is none");
         DataOptions.require(spec.commandLine(), !signals.isEmpty() && !stores.isEmpty(), "--signal and --stores each need a value");
         stores.forEach(count -> DataOptions.require(spec.commandLine(), count <= STORES_MAX, "--stores " + count + " is more than " + STORES_MAX));
-        final List<String> arguments = new ArrayList<>(List.of("--profile", profile));
-        overrides.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
-        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+        final List<String> arguments = new EngineSettings(profile, null, null, overrides).nodeArguments();
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
             final LeaderKills.Plan plan = new LeaderKills.Plan(
                 (int) members, (int) kills, signals, stores.stream().map(Long::intValue).toList(), directory.path(), arguments, seed);
             final List<Map<String, Object>> documents = new ArrayList<>();
@@ -94,8 +94,6 @@ final class ElectionCommand implements Callable<Integer> {
             throw new BenchException("the figures cannot be written: " + Failures.reason(ex), ex);
         } catch (final IllegalStateException ex) {
             throw new BenchException(ex.getMessage(), ex);
-        } finally {
-            progress.done();
         }
     }
 

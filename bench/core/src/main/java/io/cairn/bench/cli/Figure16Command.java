@@ -18,9 +18,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -119,9 +117,9 @@ final class Figure16Command implements Callable<Integer> {
     @Override
     public Integer call() {
         DataOptions.require(spec.commandLine(), trials == null || trials <= TRIALS_MAX, "--trials " + trials + " is more than " + TRIALS_MAX);
-        check("--json", json);
-        check("--html", html);
-        try {
+        OutputOptions.check("--json", json);
+        OutputOptions.check("--html", html);
+        try (progress) {
             final List<ElectionSeries> series = new ArrayList<>();
             if (ground != Ground.ENGINE) {
                 for (final TimeoutRange range : ranges) {
@@ -139,8 +137,6 @@ final class Figure16Command implements Callable<Integer> {
             return 0;
         } catch (final IllegalStateException ex) {
             throw new BenchException(ex.getMessage(), ex);
-        } finally {
-            progress.done();
         }
     }
 
@@ -203,20 +199,6 @@ final class Figure16Command implements Callable<Integer> {
         };
     }
 
-    /** Before any time is spent. */
-    private static void check(final String option, final Path file) {
-        if (file == null) {
-            return;
-        }
-        final Path parent = file.toAbsolutePath().getParent();
-        if (Files.isDirectory(file)) {
-            throw new BenchException(option + " " + file + " is a directory: give a file");
-        }
-        if (!Files.isDirectory(parent)) {
-            throw new BenchException(option + " " + file + ": the directory " + parent + " does not exist");
-        }
-    }
-
     private void write(final List<ElectionSeries> series) {
         final PrintWriter out = spec.commandLine().getOut();
         final Map<String, Object> facts = facts();
@@ -228,21 +210,9 @@ final class Figure16Command implements Callable<Integer> {
                 out.print(ElectionTable.render(shown));
             }
         }
-        try {
-            if (json != null) {
-                Files.writeString(json, Json.write(document(series)));
-                out.println("\nwritten: " + json);
-            }
-            if (html != null) {
-                facts.put("machine", MachineFacts.of(null).get("processor"));
-                Files.writeString(html, ElectionPage.render(series, facts));
-                out.println("written: " + html);
-            }
-        } catch (final IOException ex) {
-            throw new BenchException("the report cannot be written: " + Failures.reason(ex), ex);
-        } finally {
-            out.flush();
-        }
+        facts.put("machine", MachineFacts.of(null).get("processor"));
+        OutputOptions.write(out, json, () -> Json.write(document(series)));
+        OutputOptions.write(out, html, () -> ElectionPage.render(series, facts));
     }
 
     private Map<String, Object> facts() {

@@ -73,7 +73,7 @@ final class JoinMeasurement {
     }
 
     void run() {
-        progress.say("snapshots, so that the log is released");
+        progress.say("snapshots, so that the log is compacted");
         releaseLog(members.leader(), 1, cluster.data().chooser());
         if (options.isJoin) {
             join();
@@ -235,7 +235,7 @@ final class JoinMeasurement {
         final List<String> findings = new ArrayList<>();
         findings.add(String.format(Locale.ROOT, "the state takes %,d MiB of pages", stateBytes >> 20));
         if (options.isJoin) {
-            findings.add("a blank member voted " + describe(join));
+            findings.add("the new member became a voter " + describe(join));
             findings.add("p99.9 while it joined was " + Figures.ratio((double) join.get("p999Ratio")) + " that before, afterwards "
                 + Figures.ratio((double) join.get("p999RatioAfter")));
         }
@@ -244,16 +244,12 @@ final class JoinMeasurement {
             findings.add("one that was away for a long time, while " + Figures.count(options.changed(cluster.keys)) + " of "
                 + Figures.count(cluster.keys) + " keys were written, " + describe(longAway));
         }
-        for (final Result result : load.results()) {
-            if (result.achievedRate() < 0.98 * result.rate()) {
-                findings.add(result.label() + ": only " + Figures.count(result.achievedRate()) + "/s were achieved, so latency is mostly queueing");
-            }
-        }
+        load.results().forEach(result -> findings.addAll(result.shortfall()));
         return findings;
     }
 
     private static String describe(final Map<String, Object> facts) {
-        return String.format(Locale.ROOT, "%.1f s later; %d whole snapshots (%,.1f MiB) and %d increments (%,.1f MiB) were sent",
+        return String.format(Locale.ROOT, "%.1f s later; %d full snapshots (%,.1f MiB) and %d incremental ones (%,.1f MiB) were sent",
             (double) facts.get("seconds"), (long) facts.get("snapshotsSent"), (long) facts.get("snapshotBytesSent") / 1048576.0,
             (long) facts.get("incrementsSent"), (long) facts.get("incrementBytesSent") / 1048576.0);
     }

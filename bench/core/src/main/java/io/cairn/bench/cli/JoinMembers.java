@@ -66,7 +66,7 @@ final class JoinMembers {
                 return member;
             }
         }
-        throw new BenchException("nobody leads");
+        throw new BenchException("there is no leader");
     }
 
     /** All that run, one after the other: their disk is one. */

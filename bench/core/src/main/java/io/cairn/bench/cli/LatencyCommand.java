@@ -67,6 +67,9 @@ final class LatencyCommand implements Callable<Integer> {
     @Mixin
     private LoadRunner runner;
 
+    @Mixin
+    private LoadRunner.ClosedPhases closed;
+
     @Option(names = "--rate", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,
         description = "Operations per second in the open loop (default: ${DEFAULT-VALUE}).")
     private long rate;
@@ -125,7 +128,7 @@ final class LatencyCommand implements Callable<Integer> {
         final Series series = row.isOpen ? new Series(name, row.operation, "open", rate, Map.of()) :
             new Series(name, row.operation, "closed", null, Map.of("inFlight", inFlight));
         return row.isOpen ? new Phase(series.name(), List.of(series), keys -> bench.session().open(mix, keys, rate, durationNs)) :
-            runner.closed(bench, series.name(), List.of(series), mix, inFlight, durationNs);
+            closed.phase(bench, series.name(), List.of(series), mix, inFlight, durationNs);
     }
 
     private void warmUp(final LoadSession session) {
@@ -153,7 +156,7 @@ final class LatencyCommand implements Callable<Integer> {
         configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs));
         configuration.put("runs", runner.runs);
         configuration.put("inFlight", inFlight);
-        configuration.put("operationsMax", runner.operationsMax);
+        configuration.put("operationsMax", closed.operationsMax);
         return configuration;
     }
 
@@ -178,9 +181,7 @@ final class LatencyCommand implements Callable<Integer> {
         }
         for (final Series one : series) {
             final Result result = one.result();
-            if (result.rate() != null && result.achievedRate() < 0.98 * result.rate()) {
-                findings.add(result.label() + ": only " + Figures.count(result.achievedRate()) + "/s were achieved, so latency is mostly queueing");
-            }
+            findings.addAll(result.shortfall());
             for (final Floor floor : floors) {
                 if (result.rate() != null && Floor.RING_AT_RATE.equals(floor.name())) {
                     findings.add(result.label() + ": 99 % within " + Figures.nanos(result.latency().p99())

@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Runs {@code latency}, {@code throughput} and {@code ycsb}, which differ only in their phases: opens an engine, loads the keys, repeats the phases
- * and writes the report. A mixin with the options that the three share. One thread.
+ * Runs the benchmarks of an embedded engine, which differ only in their phases: opens an engine, loads the keys, repeats the phases and writes the
+ * report. A mixin with the options that they share. One thread.
  */
 final class LoadRunner {
     /** A stretch of load, and the series that its operations are counted in. */
@@ -30,35 +30,51 @@ final class LoadRunner {
     record Setup(DataDirectory directory, EmbeddedEngine engine, Bench bench) {
     }
 
+    /** The option of the commands with closed-loop phases. */
+    static final class ClosedPhases {
+        @Option(names = "--operations-max", paramLabel = "N", defaultValue = "1m", converter = Converters.Count.class,
+            description = "Maximum operations per closed-loop phase, to bound disk use (default: ${DEFAULT-VALUE}).")
+        long operationsMax;
+
+        Phase phase(final Bench bench, final String name, final List<Series> series, final OperationMix mix, final long inFlight, final long forNs) {
+            return new Phase(name, series, keys -> bench.session().closed(mix, keys, (int) inFlight, forNs, operationsMax));
+        }
+    }
+
     /** What a command measured. */
     record Measured(List<Phase> phases, List<List<Result>> byRun, Map<String, Object> configuration, List<Floor> floors, List<String> findings) {
     }
 
     @Mixin
-    private EngineOptions engineOptions;
+    EngineOptions engineOptions;
 
     @Mixin
     DataOptions data;
 
     @Mixin
-    private OutputOptions output;
+    OutputOptions output;
 
     @Option(names = "--runs", paramLabel = "N", defaultValue = "3", converter = Converters.Count.class,
         description = "Number of runs; the report gives median, lowest and highest (default: ${DEFAULT-VALUE}).")
     long runs;
 
-    @Option(names = "--operations-max", paramLabel = "N", defaultValue = "1m", converter = Converters.Count.class,
-        description = "Maximum operations per closed-loop phase, to bound disk use (default: ${DEFAULT-VALUE}).")
-    long operationsMax;
-
     final Progress progress = new Progress();
 
-    /** @return the exit code. */
-    int run(final CommandSpec command, final long inFlightMax, final int batch, final Function<Setup, Measured> measurement) {
+    void check(final CommandSpec command) {
         data.check(command.commandLine());
         engineOptions.check();
         output.check();
-        try (DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
+    }
+
+    /** The benchmark takes the snapshots itself, unless the command line sets a trigger. */
+    void disableSnapshotTriggers() {
+        List.of("entries", "bytes", "ratio", "interval").forEach(trigger -> engineOptions.overrides.putIfAbsent("snapshot.trigger." + trigger, "0"));
+    }
+
+    /** @return the exit code. */
+    int run(final CommandSpec command, final long inFlightMax, final int batch, final Function<Setup, Measured> measurement) {
+        check(command);
+        try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
             progress.say("opening the engine");
             try (EmbeddedEngine engine = EmbeddedEngine.open(directory.path(), engineOptions.settings())) {
                 Bench.checkWindow(engine, inFlightMax);
@@ -74,8 +90,6 @@ final class LoadRunner {
                     return Bench.exitCode(series, bench.target());
                 }
             }
-        } finally {
-            progress.done();
         }
     }
 
@@ -84,10 +98,6 @@ final class LoadRunner {
         try (Bench loader = new Bench(engine, data, progress, 1)) {
             return loader.load();
         }
-    }
-
-    Phase closed(final Bench bench, final String name, final List<Series> series, final OperationMix mix, final long inFlight, final long forNs) {
-        return new Phase(name, series, keys -> bench.session().closed(mix, keys, (int) inFlight, forNs, operationsMax));
     }
 
     /**
@@ -100,7 +110,7 @@ final class LoadRunner {
         final List<List<Result>> byRun = new ArrayList<>();
         for (int run = 1; run <= runs; run++) {
             if (beforeRun != null) {
-                progress.say("run " + run + " of " + runs + ": the machine itself");
+                progress.say("run " + run + " of " + runs + ": baselines");
                 beforeRun.run();
             }
             final List<Result> results = new ArrayList<>();

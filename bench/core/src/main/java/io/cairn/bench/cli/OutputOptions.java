@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * Where a report goes besides standard output.
@@ -61,20 +62,31 @@ public final class OutputOptions {
     public void write(final PrintWriter out, final Document measured, final Map<String, Histogram> histograms) {
         final Document document = busyBefore == null ? measured : measured.found(busyBefore);
         out.print(TextReport.render(document));
+        if (json != null || html != null || hgrm != null) {
+            out.println();
+        }
+        write(out, json, () -> Json.write(document.toJson()));
+        write(out, html, () -> HtmlReport.render(List.of(document), List.of("")));
         try {
-            if (json != null) {
-                Files.writeString(json, Json.write(document.toJson()));
-                out.println("\nwritten: " + json);
-            }
-            if (html != null) {
-                Files.writeString(html, HtmlReport.render(List.of(document), List.of("")));
-                out.println("written: " + html);
-            }
-            if (hgrm != null && !histograms.isEmpty()) {
+            if (hgrm != null) {
                 HgrmFiles.write(hgrm, histograms).forEach(path -> out.println("written: " + path));
             }
         } catch (final IOException ex) {
-            throw new BenchException("the report cannot be written: " + Failures.reason(ex), ex);
+            throw new BenchException(hgrm + " cannot be written: " + Failures.reason(ex), ex);
+        } finally {
+            out.flush();
+        }
+    }
+
+    /** Writes a file and says so, unless it is null. */
+    public static void write(final PrintWriter out, final Path file, final Supplier<String> text) {
+        try {
+            if (file != null) {
+                Files.writeString(file, text.get());
+                out.println("written: " + file);
+            }
+        } catch (final IOException ex) {
+            throw new BenchException(file + " cannot be written: " + Failures.reason(ex), ex);
         } finally {
             out.flush();
         }

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 /**
  * Says on standard error what is going on, on one line that is written over, and only where standard error is a terminal.
  */
-public final class Progress {
+public final class Progress implements AutoCloseable {
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
 
     private final PrintStream out;
@@ -41,6 +41,11 @@ public final class Progress {
             out.flush();
             width = 0;
         }
+    }
+
+    @Override
+    public void close() {
+        done();
     }
 
     private static boolean isTerminal() {

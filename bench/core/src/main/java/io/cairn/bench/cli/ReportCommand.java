@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 
@@ -34,23 +33,11 @@ final class ReportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        final List<Document> documents = new ArrayList<>();
-        final List<String> names = new ArrayList<>();
-        for (final Path file : files) {
-            documents.add(read(file));
-            names.add(name(file));
-        }
+        final List<Document> documents = files.stream().map(ReportCommand::read).toList();
+        final List<String> names = files.stream().map(file -> file.getFileName().toString().replaceFirst("\\.json$", "")).toList();
         final PrintWriter out = spec.commandLine().getOut();
         out.print(documents.size() == 1 ? TextReport.render(documents.get(0)) : TextReport.compare(documents, names));
-        if (html != null) {
-            try {
-                Files.writeString(html, HtmlReport.render(documents, names));
-                out.println("\nwritten: " + html);
-            } catch (final IOException ex) {
-                throw new BenchException(html + " cannot be written: " + Failures.reason(ex), ex);
-            }
-        }
-        out.flush();
+        OutputOptions.write(out, html, () -> HtmlReport.render(documents, names));
         return 0;
     }
 
@@ -62,10 +49,5 @@ final class ReportCommand implements Callable<Integer> {
         } catch (final IllegalArgumentException ex) {
             throw new BenchException(file + ": " + ex.getMessage(), ex);
         }
-    }
-
-    private static String name(final Path file) {
-        final String name = file.getFileName().toString();
-        return name.endsWith(".json") ? name.substring(0, name.length() - ".json".length()) : name;
     }
 }

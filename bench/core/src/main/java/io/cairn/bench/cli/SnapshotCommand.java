@@ -1,9 +1,11 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.cli.LoadRunner.Measured;
+import io.cairn.bench.cli.LoadRunner.Phase;
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OperationMix;
-import io.cairn.bench.report.Document;
+import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Spread;
@@ -37,20 +39,12 @@ import java.util.concurrent.TimeUnit;
 final class SnapshotCommand implements Callable<Integer> {
     private static final String INCREMENTAL = "snapshot.incremental";
     private static final String BACKUP = "backup";
-    private static final List<String> TRIGGERS = List.of(
-        "snapshot.trigger.entries", "snapshot.trigger.bytes", "snapshot.trigger.ratio", "snapshot.trigger.interval");
 
     @Spec
     private CommandSpec spec;
 
     @Mixin
-    private EngineOptions engineOptions;
-
-    @Mixin
-    private DataOptions data;
-
-    @Mixin
-    private OutputOptions output;
+    private LoadRunner runner;
 
     @Option(names = "--state-size", paramLabel = "SIZE", converter = Converters.SizeBytes.class,
         description = "Bytes of keys and values in the state; sets --keys (default: 256m unless --keys is given).")
@@ -68,91 +62,88 @@ final class SnapshotCommand implements Callable<Integer> {
         description = "Time of load before the first run, not recorded (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 
-    @Option(names = "--runs", paramLabel = "N", defaultValue = "3", converter = Converters.Count.class,
-        description = "Number of runs of both phases (default: ${DEFAULT-VALUE}).")
-    private long runs;
-
     @Option(names = "--incremental", description = "Let snapshots be incremental; by default each one is full.")
     private boolean isIncremental;
 
     @Option(names = "--backup", description = "Measure also while the state is backed up, to the disk that has the data; then restore it.")
     private boolean isBackedUp;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
         if (stateBytes != null || !spec.commandLine().getParseResult().hasMatchedOption("--keys")) {
             final long size = stateBytes == null ? 256L << 20 : stateBytes;
-            data.keys = Math.max(1, size / (data.keyBytes + data.valueBytes));
+            runner.data.keys = Math.max(1, size / (runner.data.keyBytes + runner.data.valueBytes));
         }
-        data.check(spec.commandLine());
-        engineOptions.check();
-        output.check();
-        engineOptions.overrides.putIfAbsent(INCREMENTAL, String.valueOf(isIncremental));
-        TRIGGERS.forEach(trigger -> engineOptions.overrides.putIfAbsent(trigger, "0"));
-        try (DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
-            progress.say("opening the engine");
-            try (EmbeddedEngine engine = EmbeddedEngine.open(directory.path(), engineOptions.settings());
-                Bench bench = new Bench(engine, data, progress, 1)) {
-                return measure(directory, engine, bench);
-            }
-        } finally {
-            progress.done();
-        }
+        runner.engineOptions.overrides.putIfAbsent(INCREMENTAL, String.valueOf(isIncremental));
+        runner.disableSnapshotTriggers();
+        return runner.run(spec, 1, 1, setup -> measure(setup.directory(), setup.engine(), setup.bench()));
     }
 
-    private Integer measure(final DataDirectory directory, final EmbeddedEngine engine, final Bench bench) {
-        bench.load();
+    private Measured measure(final DataDirectory directory, final EmbeddedEngine engine, final Bench bench) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
-        progress.say("warming up");
-        bench.session().open(mix, data.chooser(), rate, warmUpNs);
+        runner.progress.say("warming up");
+        bench.session().open(mix, runner.data.chooser(), rate, warmUpNs);
         final SnapshotLoop snapshots = new SnapshotLoop(engine);
-        progress.say("first snapshot");
+        runner.progress.say("first snapshot");
         snapshots.run();
         snapshots.await();
         snapshots.forget();
         final SnapshotLoop backups = new SnapshotLoop(engine, () -> engine.backup(directory.path().resolve(BACKUP)));
-        final List<Phase> phases = new ArrayList<>(List.of(new Phase("no snapshot", rate, null), new Phase("during a snapshot", rate, snapshots)));
+        final List<Phase> phases = new ArrayList<>(
+            List.of(phase(bench, "no snapshot", null), phase(bench, "during a snapshot", snapshots)));
         if (isBackedUp) {
-            phases.add(new Phase("during a backup", rate, backups));
+            phases.add(phase(bench, "during a backup", backups));
         }
         final List<List<Result>> byRun = new ArrayList<>();
-        for (int run = 0; run < runs; run++) {
+        for (int run = 0; run < runner.runs; run++) {
             final Result[] results = new Result[phases.size()];
             for (int i = 0; i < results.length; i++) {
                 final int turn = (run + i) % results.length;
-                progress.say("run " + (run + 1) + " of " + runs + ": " + phases.get(turn).name);
-                results[turn] = phases.get(turn).run(bench, mix, data, durationNs);
+                final Phase phase = phases.get(turn);
+                runner.progress.say("run " + (run + 1) + " of " + runner.runs + ": " + phase.name());
+                results[turn] = phase.series().get(0).add(phase.load().apply(runner.data.chooser()));
             }
             byRun.add(List.of(results));
         }
-        final List<Series> series = phases.stream().map(phase -> phase.series).toList();
         final Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("stateBytes", data.keys * (data.keyBytes + data.valueBytes));
+        configuration.put("stateBytes", runner.data.keys * (runner.data.keyBytes + runner.data.valueBytes));
         configuration.put("rate", rate);
         configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs));
-        configuration.put("runs", runs);
+        configuration.put("runs", runner.runs);
         configuration.put("snapshots", snapshots.count());
         configuration.put("snapshotBytesMean", snapshots.bytesMean());
         configuration.put("snapshotMsMean", snapshots.durationMsMean());
-        final List<String> findings = findings(phases, byRun);
+        final List<String> findings = findings(phases, List.of(snapshots, backups), byRun);
         if (isBackedUp) {
-            progress.say("restoring a last backup");
+            runner.progress.say("restoring a last backup");
             backups.run();
             backups.await();
             findings.add(compareRestored(directory.path(), engine.digest()));
         }
-        final Document document = bench.document("snapshot", directory, configuration, series, List.of(), byRun, findings);
-        progress.done();
-        output.write(spec.commandLine().getOut(), document, Bench.histograms(series));
-        return Bench.exitCode(series, bench.target());
+        return new Measured(phases, byRun, configuration, List.of(), findings);
+    }
+
+    /** @param loop keeps running beside the load; null for nothing. */
+    private Phase phase(final Bench bench, final String name, final SnapshotLoop loop) {
+        final OperationMix mix = OperationMix.only(LoadOperation.PUT);
+        return new Phase(name, List.of(new Series("put", LoadOperation.PUT, "open", rate, Map.of(Result.VARIANT, name))), keys -> {
+            if (loop == null) {
+                return bench.session().open(mix, keys, rate, durationNs);
+            }
+            loop.run();
+            final PhaseOutcome outcome = bench.session().openWhile(mix, keys, rate, durationNs, () -> {
+                loop.run();
+                return true;
+            });
+            loop.await();
+            return outcome;
+        });
     }
 
     private String compareRestored(final Path directory, final long digest) {
         final Path restored = directory.resolve("restored-" + UUID.randomUUID());
         try {
-            final long restoredDigest = EmbeddedEngine.digestOfBackup(directory.resolve(BACKUP), restored, engineOptions.settings());
+            final long restoredDigest = EmbeddedEngine.digestOfBackup(directory.resolve(BACKUP), restored, runner.engineOptions.settings());
             if (restoredDigest != digest) {
                 throw new BenchException("the restored backup has the digest " + Long.toHexString(restoredDigest) + ", the node has "
                     + Long.toHexString(digest));
@@ -163,46 +154,22 @@ final class SnapshotCommand implements Callable<Integer> {
         }
     }
 
-    private static List<String> findings(final List<Phase> phases, final List<List<Result>> byRun) {
+    private static List<String> findings(final List<Phase> phases, final List<SnapshotLoop> loops, final List<List<Result>> byRun) {
         final List<String> findings = new ArrayList<>();
         final List<Summary> summaries = Summary.of(byRun);
         for (int i = 1; i < phases.size(); i++) {
             final Phase phase = phases.get(i);
+            final SnapshotLoop loop = loops.get(i - 1);
             for (final String key : List.of("p50", "p90", "p99", "p99.9", "max")) {
                 final Spread without = summaries.get(0).spread(key);
                 final Spread during = summaries.get(i).spread(key);
-                findings.add(key + " " + phase.name + " is " + Figures.ratio(during.median() / Math.max(1, without.median())) + " that without ("
+                findings.add(key + " " + phase.name() + " is " + Figures.ratio(during.median() / Math.max(1, without.median())) + " that without ("
                     + Figures.nanos(during.median()) + " to " + Figures.nanos(without.median()) + ", medians of the runs); ranges "
                     + during.rangesAgainst(without, Figures::nanos));
             }
-            findings.add(phase.loop.count() + (i == 1 ? " snapshots of " : " backups of ") + Figures.bytes(phase.loop.bytesMean()) + " in "
-                + Figures.nanos(phase.loop.durationMsMean() * 1e6) + " each, on average");
+            findings.add(loop.count() + (i == 1 ? " snapshots of " : " backups of ") + Figures.bytes(loop.bytesMean()) + " in "
+                + Figures.nanos(loop.durationMsMean() * 1e6) + " each, on average");
         }
         return findings;
-    }
-
-    /** Load with something beside it, or with nothing. */
-    private static final class Phase {
-        private final String name;
-        private final long rate;
-        private final SnapshotLoop loop;
-        private final Series series;
-
-        Phase(final String name, final long rate, final SnapshotLoop loop) {
-            this.name = name;
-            this.rate = rate;
-            this.loop = loop;
-            series = new Series("put", LoadOperation.PUT, "open", rate, Map.of(Result.VARIANT, name));
-        }
-
-        Result run(final Bench bench, final OperationMix mix, final DataOptions data, final long durationNs) {
-            if (loop == null) {
-                return series.add(bench.session().open(mix, data.chooser(), rate, durationNs));
-            }
-            loop.run();
-            final Result result = series.add(bench.session().open(mix, data.chooser(), rate, durationNs, loop));
-            loop.await();
-            return result;
-        }
     }
 }

@@ -23,7 +23,7 @@ final class SnapshotLoop implements Runnable {
     private long durationNs;
 
     SnapshotLoop(final EmbeddedEngine engine) {
-        this(engine, engine::takeSnapshot);
+        this(engine, engine.engine()::takeSnapshot);
     }
 
     SnapshotLoop(final EmbeddedEngine engine, final Supplier<CompletableFuture<SnapshotManifest>> start) {
@@ -49,7 +49,7 @@ final class SnapshotLoop implements Runnable {
             if (System.nanoTime() - deadlineNs >= 0) {
                 throw new BenchException("a snapshot was not finished within " + TimeUnit.NANOSECONDS.toMinutes(TIMEOUT_NS) + " minutes");
             }
-            if (engine.doWork() == 0) {
+            if (engine.engine().doWork() == 0) {
                 Thread.onSpinWait();
             }
         }

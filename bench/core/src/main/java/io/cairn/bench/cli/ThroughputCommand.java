@@ -36,6 +36,9 @@ final class ThroughputCommand implements Callable<Integer> {
     @Mixin
     private LoadRunner runner;
 
+    @Mixin
+    private LoadRunner.ClosedPhases closed;
+
     @Option(names = "--in-flight", paramLabel = "N", split = ",", defaultValue = "1,10,100,1000", converter = Converters.Count.class,
         description = "Commands in flight, one series for each (default: ${DEFAULT-VALUE}).")
     private List<Long> inFlight;
@@ -76,11 +79,11 @@ final class ThroughputCommand implements Callable<Integer> {
                     facts.put("batch", batch);
                 }
                 final Series series = new Series(isBatch ? "put of " + batch : name, id, "closed", null, facts);
-                phases.add(runner.closed(bench, series.name(), List.of(series), OperationMix.only(id), window, durationNs));
+                phases.add(closed.phase(bench, series.name(), List.of(series), OperationMix.only(id), window, durationNs));
             }
             runner.progress.say("warming up: " + name);
             final int window = inFlight.get(inFlight.size() - 1).intValue();
-            bench.session().closed(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, runner.operationsMax);
+            bench.session().closed(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, closed.operationsMax);
         }
         final List<List<Result>> byRun = runner.repeat(bench, phases, null);
         return new Measured(phases, byRun, configuration(), List.of(), findings(LoadRunner.series(phases)));
@@ -103,7 +106,7 @@ final class ThroughputCommand implements Callable<Integer> {
         configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs));
         configuration.put("runs", runner.runs);
         configuration.put("batch", batch);
-        configuration.put("operationsMax", runner.operationsMax);
+        configuration.put("operationsMax", closed.operationsMax);
         return configuration;
     }
 }

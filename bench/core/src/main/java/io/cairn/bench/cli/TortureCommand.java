@@ -1,5 +1,6 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.history.HistoryFile;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
@@ -20,10 +21,8 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -102,7 +101,7 @@ final class TortureCommand implements Callable<Integer> {
         final PrintWriter out = spec.commandLine().getOut();
         out.println("seed " + chosen);
         out.flush();
-        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
             final Torture.Report report = new Torture(plan(directory.path(), chosen), progress::say).run();
             progress.done();
             write(out, report, chosen);
@@ -114,15 +113,11 @@ final class TortureCommand implements Callable<Integer> {
             return 0;
         } catch (final IOException ex) {
             throw new BenchException("the history cannot be written: " + Failures.reason(ex), ex);
-        } finally {
-            progress.done();
         }
     }
 
     private Torture.Plan plan(final Path directory, final long chosen) {
-        final List<String> arguments = new ArrayList<>(
-            List.of("--profile", profile, "--set", "durability=" + durability.name().toLowerCase(Locale.ROOT)));
-        overrides.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
+        final List<String> arguments = new EngineSettings(profile, durability, null, overrides).nodeArguments();
         return new Torture.Plan((int) members, (int) clients, minutes == null ? durationNs : TimeUnit.MINUTES.toNanos(minutes), chosen, directory,
             arguments, List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), faults);
     }
@@ -131,7 +126,7 @@ final class TortureCommand implements Callable<Integer> {
         out.println(Figures.count(report.count(Operation.Outcome.OK)) + " operations answered, " + report.count(Operation.Outcome.UNKNOWN)
             + " of unknown outcome, " + report.count(Operation.Outcome.REFUSED) + " refused; longest time without an answer "
             + Figures.nanos(report.longestSilenceNs()));
-        out.println("harm: " + report.harm());
+        out.println("faults: " + report.harm());
         report.skipped().forEach(reason -> out.println("skipped: " + reason));
         out.println("digest of all members: " + report.digest());
         CheckHistoryCommand.explain(out, report.verdict());

@@ -10,7 +10,6 @@ import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.wal.io.FileTrees;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -102,19 +101,10 @@ final class TuneCommand implements Callable<Integer> {
         final List<Question> questions = questions(configuration, plan);
         output.check();
         checkFile();
-        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            final Path place = directory.path().resolve("tune-bench");
-            try {
-                FileTrees.delete(place);
-                Files.createDirectories(place);
-                return measure(directory, place, configuration, plan, questions);
-            } finally {
-                FileTrees.delete(place);
-            }
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            return measure(directory, directory.scratch("tune-bench"), configuration, plan, questions);
         } catch (final IOException ex) {
             throw new BenchException("the settings cannot be tried: " + Failures.reason(ex), ex);
-        } finally {
-            progress.done();
         }
     }
 

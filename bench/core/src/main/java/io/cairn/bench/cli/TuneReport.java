@@ -152,7 +152,6 @@ final class TuneReport implements EngineTurns.Listener {
     private static Result withoutThreads(final Result result) {
         final Map<String, Object> more = new LinkedHashMap<>(result.more());
         more.remove("allocatedBytesPerOperationByThread");
-        return new Result(result.operation(), result.mode(), result.rate(), result.achievedRate(), result.count(), result.latency(),
-            result.allocatedBytesPerOperation(), more);
+        return result.withMore(more);
     }
 }

@@ -16,6 +16,7 @@ import picocli.CommandLine.Spec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,17 +62,10 @@ final class WalCommand implements Callable<Integer> {
         DataOptions.require(spec.commandLine(), payloadBytes <= 1 << 20, "--payload " + payloadBytes + " is more than 1m");
         DataOptions.require(spec.commandLine(), burstBytes <= 16L << 30, "--burst " + burstBytes + " is more than 16g");
         output.check();
-        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            final Path place = directory.path().resolve("wal-bench");
-            try {
-                return measure(directory, place);
-            } finally {
-                FileTrees.delete(place);
-            }
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            return measure(directory, directory.scratch("wal-bench"));
         } catch (final IOException ex) {
             throw new BenchException("the log cannot be measured: " + Failures.reason(ex), ex);
-        } finally {
-            progress.done();
         }
     }
 
@@ -102,7 +96,9 @@ final class WalCommand implements Callable<Integer> {
         final List<Result> medians = new ArrayList<>();
         for (int i = 0; i < byRun.get(0).size(); i++) {
             final int series = i;
-            medians.add(Medians.byRate(byRun.stream().map(results -> results.get(series)).toList()));
+            // Runs cannot be added up, so the one with the median rate is shown; of an even number, the slower of the two in the middle.
+            medians.add(byRun.stream().map(results -> results.get(series)).sorted(Comparator.comparingDouble(Result::achievedRate)).toList()
+                .get((byRun.size() - 1) / 2));
         }
         final List<String> findings = List.of(
             "burst: " + Figures.count(medians.get(0).achievedRate()) + " records/s",

@@ -70,15 +70,13 @@ final class YcsbClientCommand implements Callable<Integer> {
         DataOptions.require(commandLine, output.hgrm == null, "--hgrm: YCSB reports only percentiles; use --json");
         engineOptions.check();
         output.check();
-        try (DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
+        try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
             final Document document = measure(directory.path(), letters);
             progress.done();
             output.write(commandLine.getOut(), document, Map.of());
             return 0;
         } catch (final IOException | IllegalStateException ex) {
             throw new BenchException(Failures.reason(ex), ex);
-        } finally {
-            progress.done();
         }
     }
 

@@ -40,6 +40,9 @@ final class YcsbCommand implements Callable<Integer> {
     @Mixin
     private LoadRunner runner;
 
+    @Mixin
+    private LoadRunner.ClosedPhases closed;
+
     @Option(names = "--workloads", paramLabel = "LETTERS", defaultValue = "ABCDEF", description = "Which mixes (default: ${DEFAULT-VALUE}).")
     private String workloads;
 
@@ -90,7 +93,7 @@ final class YcsbCommand implements Callable<Integer> {
                 }
             }
             final OperationMix mix = OperationMix.weighted(weights, runner.data.seed);
-            final Phase phase = runner.closed(bench, "mix " + letter, series, mix, inFlight, durationNs);
+            final Phase phase = closed.phase(bench, "mix " + letter, series, mix, inFlight, durationNs);
             runner.progress.say("warming up: " + phase.name());
             phase.load().apply(runner.data.chooser());
             phases.add(phase);

@@ -15,10 +15,10 @@ import org.agrona.concurrent.IdleStrategy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 
 /**
  * Members inside this process, all in invoker mode and all inside one invoked media driver: on one thread with the generator, so that not even two
@@ -41,13 +41,11 @@ public final class InvokedCluster implements ClusterRig {
     private final InvokedDriver driver;
     private final SharedSecret secret;
     private final List<StorageEngine> engines = new ArrayList<>();
+    private final BackgroundLoop background = new BackgroundLoop("members", this::runInBackground);
     private StorageEngine[] driven = {};
     private CairnClient client;
-    private Thread background;
     private int nextFollower;
-    private volatile boolean isStopping;
     private volatile boolean isResting;
-    private volatile RuntimeException failure;
 
     private InvokedCluster(final int memberCount, final boolean isSharedMemory, final boolean isSecondThread, final SharedSecret secret) {
         this.secret = secret;
@@ -86,7 +84,7 @@ public final class InvokedCluster implements ClusterRig {
             for (int id = 0; id < members; id++) {
                 cluster.rest();
                 final StorageEngine engine = StorageEngine.launch(cluster.context(directory, settings, id));
-                cluster.stopBackground();
+                cluster.background.stop();
                 cluster.engines.add(engine);
                 cluster.driven = cluster.engines.toArray(new StorageEngine[0]);
             }
@@ -110,15 +108,8 @@ public final class InvokedCluster implements ClusterRig {
         } else {
             cluster.aeronDirectory(driver.directory());
         }
-        final EngineContext context = new EngineContext().dataDirectory(directory.resolve("member-" + id)).cluster(cluster);
-        if (settings.profile() != null) {
-            context.profile(settings.profile());
-        }
-        if (settings.durability() != null) {
-            context.set(ConfigKeys.DURABILITY, settings.durability().name().toLowerCase(Locale.ROOT));
-        }
-        settings.overrides().forEach(context::set);
-        return context.set(ConfigKeys.THREADING_MODE, "invoker").set(ConfigKeys.CLUSTER_DRIVER, "external");
+        return settings.context(MemberProcess.dataDirectory(directory, id)).cluster(cluster)
+            .set(ConfigKeys.THREADING_MODE, "invoker").set(ConfigKeys.CLUSTER_DRIVER, "external");
     }
 
     private String endpoint(final int member) {
@@ -128,22 +119,15 @@ public final class InvokedCluster implements ClusterRig {
     private CairnClientContext clientContext(final int inFlightMax, final int mtuLength) {
         final CairnClientContext context = new CairnClientContext().invoker(true).authenticator(secret)
             .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH);
-        final StringBuilder endpoints = new StringBuilder();
-        final int[] ids = new int[memberCount];
-        for (int id = 0; id < memberCount; id++) {
-            ids[id] = id;
-            endpoints.append(id == 0 ? "" : ",").append(endpoint(id));
-        }
+        final int[] ids = IntStream.range(0, memberCount).toArray();
         return isSharedMemory ? context.sharedMemory(driver.directory(), ids) :
-            context.cluster(endpoints.toString()).aeronDirectory(driver.directory()).mtu(mtuLength);
+            context.cluster(String.join(",", IntStream.of(ids).mapToObj(this::endpoint).toList())).aeronDirectory(driver.directory()).mtu(mtuLength);
     }
 
     private void await(final BooleanSupplier condition) {
         final long deadlineNs = System.nanoTime() + PATIENCE_NS;
         while (!condition.getAsBoolean()) {
-            if (failure != null) {
-                throw failure;
-            }
+            background.checkFailure();
             if (System.nanoTime() - deadlineNs > 0) {
                 throw new IllegalStateException("the members found no leader within " + TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NS) + " s");
             }
@@ -159,58 +143,27 @@ public final class InvokedCluster implements ClusterRig {
     @Override
     public void rest() {
         isResting = true;
-        startBackground();
+        background.start();
     }
 
     @Override
     public void wake() {
         if (isSecondThread) {
             isResting = false;
-            startBackground();
-        } else {
-            stopBackground();
-        }
-    }
-
-    private void startBackground() {
-        if (background == null) {
-            isStopping = false;
-            background = new Thread(this::runInBackground, "members");
-            background.setDaemon(true);
             background.start();
+        } else {
+            background.stop();
         }
     }
 
     private void runInBackground() {
-        try {
-            while (!isStopping) {
-                if (driveMembers() == 0) {
-                    if (isResting) {
-                        LockSupport.parkNanos(REST_NS);
-                    } else {
-                        Thread.onSpinWait();
-                    }
-                }
-            }
-        } catch (final RuntimeException ex) {
-            failure = ex;
-        }
-    }
-
-    private void stopBackground() {
-        if (background == null) {
+        if (driveMembers() != 0) {
             return;
         }
-        isStopping = true;
-        try {
-            background.join();
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while a thread was to stop", ex);
-        }
-        background = null;
-        if (failure != null) {
-            throw failure;
+        if (isResting) {
+            LockSupport.parkNanos(REST_NS);
+        } else {
+            Thread.onSpinWait();
         }
     }
 
@@ -256,22 +209,8 @@ public final class InvokedCluster implements ClusterRig {
 
     @Override
     public int doWork() {
-        if (background == null) {
-            return driveMembers();
-        }
-        if (failure != null) {
-            throw failure;
-        }
-        return 0;
-    }
-
-    /**
-     * Any member, for what reports say of all of them.
-     *
-     * @return the first one.
-     */
-    public StorageEngine engine() {
-        return engines.get(0);
+        background.checkFailure();
+        return background.isRunning() ? 0 : driveMembers();
     }
 
     /** There are no other threads. */
@@ -285,7 +224,7 @@ public final class InvokedCluster implements ClusterRig {
         // The client says goodbye while members and driver still run.
         CloseHelper.quietClose(client);
         try {
-            stopBackground();
+            background.stop();
         } finally {
             CloseHelper.closeAll(engines);
             driver.close();

@@ -266,7 +266,7 @@ public final class LeaderKills {
         final long deadlineNs = System.nanoTime() + READY_NS;
         while (!writer.isCompletedExceptionally() && !condition.getAsBoolean()) {
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new IllegalStateException("waited in vain for " + what);
+                throw new IllegalStateException("timed out waiting for " + what);
             }
             LockSupport.parkNanos(LOOK_NS);
         }

@@ -49,13 +49,12 @@ public final class MemberProcess implements AutoCloseable {
     }
 
     private MemberProcess(
-        final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags, final boolean founds) {
+        final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags,
+        final boolean bootstraps) {
         this.id = id;
-        command = new ArrayList<>(java());
-        command.addAll(jvmFlags);
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN, "node", "--id", Integer.toString(id), "--members", members,
-            "--data-dir", dataDirectory(directory, id).toString()));
-        if (founds) {
+        command = javaCommand(jvmFlags, MAIN);
+        command.addAll(List.of("node", "--id", Integer.toString(id), "--members", members, "--data-dir", dataDirectory(directory, id).toString()));
+        if (bootstraps) {
             command.add("--bootstrap");
         }
         command.addAll(arguments);
@@ -87,18 +86,6 @@ public final class MemberProcess implements AutoCloseable {
         return directory.resolve("member-" + id);
     }
 
-    private static List<String> java() {
-        final List<String> words = new ArrayList<>();
-        words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        for (final String argument : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-            if (argument.startsWith("--add-") || argument.startsWith("--enable-") || argument.startsWith("--sun-misc-")) {
-                words.add(argument);
-            }
-        }
-        words.add("-Dslf4j.internal.verbosity=ERROR");
-        return words;
-    }
-
     /**
      * The command that runs a class in a new JVM with this one's class path and module flags.
      *
@@ -107,7 +94,10 @@ public final class MemberProcess implements AutoCloseable {
      * @return a new list, to which arguments can be added.
      */
     public static List<String> javaCommand(final List<String> jvmFlags, final String mainClass) {
-        final List<String> words = java();
+        final List<String> words = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .filter(flag -> flag.startsWith("--add-") || flag.startsWith("--enable-") || flag.startsWith("--sun-misc-")).forEach(words::add);
+        words.add("-Dslf4j.internal.verbosity=ERROR");
         words.addAll(jvmFlags);
         words.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass));
         return words;

@@ -8,9 +8,7 @@ import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -26,25 +24,15 @@ public final class ProcessCluster implements ClusterRig {
 
     private final MemberProcesses processes;
     private final CairnClient client;
-    private Thread background;
-    private volatile boolean isStopping;
+    private final BackgroundLoop background;
 
     private ProcessCluster(final MemberProcesses processes, final CairnClient client) {
         this.processes = processes;
         this.client = client;
-    }
-
-    /**
-     * Starts members, waits until they take clients, connects.
-     *
-     * @param directory   gets a directory for each member.
-     * @param settings    of every member.
-     * @param members     their number.
-     * @param inFlightMax of the client.
-     * @return resting.
-     */
-    public static ProcessCluster launch(final Path directory, final EngineSettings settings, final int members, final int inFlightMax) {
-        return launch(directory, settings, members, inFlightMax, null);
+        background = new BackgroundLoop("client-at-rest", () -> {
+            client.doWork();
+            LockSupport.parkNanos(REST_NS);
+        });
     }
 
     /**
@@ -59,14 +47,7 @@ public final class ProcessCluster implements ClusterRig {
      */
     public static ProcessCluster launch(
         final Path directory, final EngineSettings settings, final int members, final int inFlightMax, final Path secretFile) {
-        final List<String> arguments = new ArrayList<>();
-        if (settings.profile() != null) {
-            arguments.addAll(List.of("--profile", settings.profile()));
-        }
-        if (settings.durability() != null) {
-            arguments.addAll(List.of("--set", "durability=" + settings.durability().name().toLowerCase(Locale.ROOT)));
-        }
-        settings.overrides().forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
+        final List<String> arguments = settings.nodeArguments();
         if (secretFile != null) {
             arguments.addAll(List.of("--secret-file", secretFile.toString()));
         }
@@ -100,32 +81,12 @@ public final class ProcessCluster implements ClusterRig {
 
     @Override
     public void rest() {
-        if (background == null) {
-            isStopping = false;
-            background = new Thread(() -> {
-                while (!isStopping) {
-                    client.doWork();
-                    LockSupport.parkNanos(REST_NS);
-                }
-            }, "client-at-rest");
-            background.setDaemon(true);
-            background.start();
-        }
+        background.start();
     }
 
     @Override
     public void wake() {
-        if (background == null) {
-            return;
-        }
-        isStopping = true;
-        try {
-            background.join();
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while a thread was to stop", ex);
-        }
-        background = null;
+        background.stop();
     }
 
     @Override
@@ -135,8 +96,7 @@ public final class ProcessCluster implements ClusterRig {
 
     @Override
     public void close() {
-        wake();
-        CloseHelper.quietClose(client);
+        CloseHelper.quietCloseAll(background::stop, client);
         for (final MemberProcess member : processes.members()) {
             if (member.isAlive()) {
                 member.terminate();

@@ -1,7 +1,10 @@
 package io.cairn.bench.election;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 
 /**
  * The series as a table for a terminal, the paper's figures beside them. Milliseconds.
@@ -25,23 +28,8 @@ public final class ElectionTable {
         final String titles = String.format(Locale.ROOT, "%-22s%-39s%-39s%s", isEngine ? "real engines" : "virtual time",
             centred("without a leader"), centred("the paper"), isEngine ? centred("no acknowledged write") : "");
         out.append(titles.stripTrailing()).append('\n');
-        out.append(String.format(Locale.ROOT, "%-22s", "timeouts, ms"));
-        for (int i = 0; i < (isEngine ? 3 : 2); i++) {
-            out.append(i == 0 ? "" : "   ");
-            Distribution.NAMES.forEach(name -> out.append(" ".repeat(WIDTH - name.length())).append(name));
-        }
-        out.append('\n');
-        for (final ElectionSeries one : series) {
-            out.append(String.format(Locale.ROOT, "%-9s%-13s", one.range().label(), one.isPreVote() ? "PreVote" : "no PreVote"));
-            figures(out, one.leaderless().figures(), one.leaderless());
-            out.append("   ");
-            figures(out, one.range().paperFigures(), null);
-            if (one.silent() != null) {
-                out.append("   ");
-                figures(out, one.silent().figures(), one.silent());
-            }
-            out.append('\n');
-        }
+        row(out, "timeouts, ms", Collections.nCopies(isEngine ? 3 : 2, Distribution.NAMES).stream().flatMap(List::stream).toList());
+        series.forEach(one -> row(out, String.format("%-9s%s", one.range().label(), one.isPreVote() ? "PreVote" : "no PreVote"), cells(one)));
         return out.toString();
     }
 
@@ -49,10 +37,26 @@ public final class ElectionTable {
         return " ".repeat((4 * WIDTH - title.length() + 1) / 2) + title;
     }
 
-    private static void figures(final StringBuilder out, final List<Double> figures, final Distribution of) {
-        for (int i = 0; i < figures.size(); i++) {
-            out.append(String.format(Locale.ROOT, "%" + WIDTH + "s", figure(figures.get(i), of, i == 1)));
+    private static void row(final StringBuilder out, final String label, final List<String> cells) {
+        out.append(String.format("%-22s", label));
+        for (int i = 0; i < cells.size(); i++) {
+            out.append(i > 0 && i % Distribution.NAMES.size() == 0 ? "   " : "").append(String.format("%" + WIDTH + "s", cells.get(i)));
         }
+        out.append('\n');
+    }
+
+    /** The time without a leader, the paper's, and the time without a write if that was measured. */
+    static List<String> cells(final ElectionSeries one) {
+        final List<String> cells = new ArrayList<>(cells(one.leaderless().figures(), one.leaderless()));
+        cells.addAll(cells(one.range().paperFigures(), null));
+        if (one.silent() != null) {
+            cells.addAll(cells(one.silent().figures(), one.silent()));
+        }
+        return cells;
+    }
+
+    private static List<String> cells(final List<Double> figures, final Distribution of) {
+        return IntStream.range(0, figures.size()).mapToObj(i -> figure(figures.get(i), of, i == 1)).toList();
     }
 
     /**

@@ -143,7 +143,7 @@ public final class EngineElections implements AutoCloseable {
 
     private void require(final String what, final BooleanSupplier condition) {
         if (!await(PATIENCE_NS, condition)) {
-            throw new IllegalStateException("timeouts of " + range.label() + " ms: waited in vain for " + what +
+            throw new IllegalStateException("timeouts of " + range.label() + " ms: timed out waiting for " + what +
                 "; is the machine too busy for them? --timeouts chooses others");
         }
     }

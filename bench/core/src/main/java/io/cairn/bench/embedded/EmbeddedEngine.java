@@ -12,24 +12,16 @@ import io.cairn.snapshot.SnapshotManifest;
 
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
  * An engine on a real directory, opened for a benchmark. Owned by the thread that drives the load.
+ *
+ * @param openNs how long the launch took.
  */
-public final class EmbeddedEngine implements AutoCloseable {
-    private final StorageEngine engine;
-    private final long openNs;
-
-    private EmbeddedEngine(final StorageEngine engine, final long openNs) {
-        this.engine = engine;
-        this.openNs = openNs;
-    }
-
+public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoCloseable {
     /**
      * Opens an engine, and waits until it has applied its log.
      *
@@ -38,7 +30,7 @@ public final class EmbeddedEngine implements AutoCloseable {
      * @return ready for commands.
      */
     public static EmbeddedEngine open(final Path directory, final EngineSettings settings) {
-        final EngineContext context = context(directory, settings);
+        final EngineContext context = settings.context(directory);
         final long startNs = System.nanoTime();
         final StorageEngine engine = StorageEngine.launch(context);
         return new EmbeddedEngine(engine, System.nanoTime() - startNs);
@@ -53,29 +45,11 @@ public final class EmbeddedEngine implements AutoCloseable {
      * @return as {@link #digest}.
      */
     public static long digestOfBackup(final Path backup, final Path directory, final EngineSettings settings) {
-        final Supplier<EngineContext> apart = () -> context(directory, settings).set(ConfigKeys.WAL_DIR, "").set(ConfigKeys.SNAPSHOT_DIR, "");
+        final Supplier<EngineContext> apart = () -> settings.context(directory).set(ConfigKeys.WAL_DIR, "").set(ConfigKeys.SNAPSHOT_DIR, "");
         new Backup(backup).restore(apart.get(), null);
         try (StorageEngine restored = StorageEngine.launch(apart.get())) {
             return restored.digest(false).value();
         }
-    }
-
-    private static EngineContext context(final Path directory, final EngineSettings settings) {
-        final EngineContext context = new EngineContext().dataDirectory(directory);
-        if (settings.file() != null) {
-            context.configurationFile(settings.file());
-        }
-        if (settings.profile() != null) {
-            context.profile(settings.profile());
-        }
-        if (settings.durability() != null) {
-            context.set(ConfigKeys.DURABILITY, settings.durability().name().toLowerCase(Locale.ROOT));
-        }
-        if (settings.threading() != null) {
-            context.set(ConfigKeys.THREADING_MODE, settings.threading().name().toLowerCase(Locale.ROOT));
-        }
-        settings.overrides().forEach(context::set);
-        return context;
     }
 
     /**
@@ -100,15 +74,6 @@ public final class EmbeddedEngine implements AutoCloseable {
     }
 
     /**
-     * Starts a snapshot in the background.
-     *
-     * @return completes with what was published.
-     */
-    public CompletableFuture<SnapshotManifest> takeSnapshot() {
-        return engine.takeSnapshot();
-    }
-
-    /**
      * Starts a snapshot in the background, and copies it at the pace of snapshots.
      *
      * @param directory of the copies; the newest two are kept.
@@ -125,33 +90,6 @@ public final class EmbeddedEngine implements AutoCloseable {
      */
     public long digest() {
         return engine.digest(false).value();
-    }
-
-    /**
-     * Does the engine's work in invoker mode; nothing in the others.
-     *
-     * @return amount of work.
-     */
-    public int doWork() {
-        return engine.doWork();
-    }
-
-    /**
-     * Last entry applied.
-     *
-     * @return its index.
-     */
-    public long appliedIndex() {
-        return engine.appliedIndex();
-    }
-
-    /**
-     * Time from the call to the return of {@link #open}.
-     *
-     * @return nanoseconds.
-     */
-    public long openNs() {
-        return openNs;
     }
 
     /**
@@ -180,8 +118,8 @@ public final class EmbeddedEngine implements AutoCloseable {
     public String durabilityMeaning() {
         return switch (durability()) {
             case OS -> "handed to the operating system: survives a process crash, not a power loss";
-            case GROUP -> "forced before acknowledged, one force per group: survives power loss";
-            case INTERVAL -> "forced every " + configuration().text(ConfigKeys.DURABILITY_INTERVAL) + ": a power loss may take that window";
+            case GROUP -> "fsynced before acknowledged, by group commit: survives power loss";
+            case INTERVAL -> "fsynced every " + configuration().text(ConfigKeys.DURABILITY_INTERVAL) + ": a power loss may take that window";
         };
     }
 
@@ -210,15 +148,6 @@ public final class EmbeddedEngine implements AutoCloseable {
             }
         }
         return facts;
-    }
-
-    /**
-     * What the engine warns about.
-     *
-     * @return one line each.
-     */
-    public List<String> warnings() {
-        return engine.warnings();
     }
 
     private EffectiveConfiguration configuration() {

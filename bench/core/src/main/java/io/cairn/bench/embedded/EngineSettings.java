@@ -1,9 +1,15 @@
 package io.cairn.bench.embedded;
 
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.ThreadingMode;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -16,16 +22,33 @@ import java.util.Map;
  * @param file       a configuration file on top of the profile.
  */
 public record EngineSettings(String profile, Durability durability, ThreadingMode threading, Map<String, String> overrides, Path file) {
-    /**
-     * Settings without a file.
-     *
-     * @param profile    name of a shipped profile.
-     * @param durability what an acknowledgement promises.
-     * @param threading  which threads run the agents.
-     * @param overrides  further keys of the configuration, by name.
-     */
     public EngineSettings(
         final String profile, final Durability durability, final ThreadingMode threading, final Map<String, String> overrides) {
         this(profile, durability, threading, overrides, null);
+    }
+
+    public EngineContext context(final Path directory) {
+        final EngineContext context = new EngineContext().dataDirectory(directory).configurationFile(file).profile(profile);
+        values().forEach(context::set);
+        return context;
+    }
+
+    /** The profile and the keys as arguments of {@code cairn node}, in a list that more can be added to. */
+    public List<String> nodeArguments() {
+        final List<String> arguments = new ArrayList<>(profile == null ? List.of() : List.of("--profile", profile));
+        values().forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
+        return arguments;
+    }
+
+    private Map<String, String> values() {
+        final Map<String, String> values = new LinkedHashMap<>();
+        if (durability != null) {
+            values.put(ConfigKeys.DURABILITY.name(), durability.name().toLowerCase(Locale.ROOT));
+        }
+        if (threading != null) {
+            values.put(ConfigKeys.THREADING_MODE.name(), threading.name().toLowerCase(Locale.ROOT));
+        }
+        values.putAll(overrides);
+        return values;
     }
 }

@@ -24,13 +24,4 @@ public interface Generator {
      * @return live counters.
      */
     PhaseTally tally();
-
-    /** Turns the duty cycle until the phase is over; busy-spins on the calling thread. */
-    default void run() {
-        while (!isDone()) {
-            if (doWork() == 0) {
-                Thread.onSpinWait();
-            }
-        }
-    }
 }

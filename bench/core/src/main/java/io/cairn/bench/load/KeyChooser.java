@@ -127,9 +127,4 @@ public final class KeyChooser {
         chooser.position = Math.floorMod(offset, length);
         return chooser;
     }
-
-    /** Starts again from the first key. */
-    public void rewind() {
-        position = 0;
-    }
 }

@@ -66,37 +66,7 @@ public final class LoadSession {
         final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
         prepare();
         loop.start(rate, durationNs, DRAIN_TIMEOUT_NS);
-        run(loop);
-        return finish(loop.tally());
-    }
-
-    /**
-     * Sends at a fixed rate, and lets something else have a turn between duty cycles, about once in a millisecond; its time is part of the latency.
-     *
-     * @param mix        which operation is next.
-     * @param keys       which key is next.
-     * @param rate       operations per second.
-     * @param durationNs how long.
-     * @param onTurn     gets a turn on the calling thread.
-     * @return what was seen.
-     */
-    public PhaseOutcome open(
-        final OperationMix mix, final KeyChooser keys, final long rate, final long durationNs, final Runnable onTurn) {
-        final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
-        prepare();
-        loop.start(rate, durationNs, DRAIN_TIMEOUT_NS);
-        long nextTurnNs = clock.nanoTime();
-        while (!loop.isDone()) {
-            if (loop.doWork() == 0) {
-                idle.idle();
-            }
-            final long nowNs = clock.nanoTime();
-            if (nowNs - nextTurnNs >= 0) {
-                nextTurnNs = nowNs + TURN_INTERVAL_NS;
-                onTurn.run();
-            }
-        }
-        return finish(loop.tally());
+        return run(loop);
     }
 
     /**
@@ -146,15 +116,15 @@ public final class LoadSession {
         final ClosedLoop loop = new ClosedLoop(target, clock, recorder, mix, keys, Math.min(window, inFlightMax));
         prepare();
         loop.start(durationNs, operationsMax, DRAIN_TIMEOUT_NS);
-        run(loop);
-        return finish(loop.tally());
+        return run(loop);
     }
 
-    private void run(final Generator loop) {
+    private PhaseOutcome run(final Generator loop) {
         skip();
         while (!loop.isDone()) {
             turn(loop);
         }
+        return finish(loop.tally());
     }
 
     private void turn(final Generator loop) {

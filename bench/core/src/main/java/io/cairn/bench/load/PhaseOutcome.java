@@ -23,4 +23,12 @@ public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally t
     public Histogram histogram(final int operation) {
         return histograms.get(operation);
     }
+
+    /** @return this, if every operation was answered without an error; otherwise throws with a message that begins with {@code phase}. */
+    public PhaseOutcome requireSuccess(final String phase) {
+        if (failed > 0 || tally.unanswered() > 0) {
+            throw new IllegalStateException(phase + ": " + failed + " operations failed, " + tally.unanswered() + " were never answered");
+        }
+        return this;
+    }
 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Everything one benchmark run has to say, in the shape of its JSON.
@@ -48,19 +49,15 @@ public record Document(
         json.put("durability", durability);
         json.put("configuration", configuration);
         json.put("machine", machine);
-        final List<Object> resultList = new ArrayList<>();
-        results.forEach(result -> resultList.add(result.toJson(true)));
-        json.put("results", resultList);
+        json.put("results", results.stream().map(result -> result.toJson(true)).toList());
         final Map<String, Object> floorMap = new LinkedHashMap<>();
         floors.forEach(floor -> floorMap.put(floor.name(), floor.toJson()));
         json.put("floors", floorMap);
         final List<Object> runList = new ArrayList<>();
         for (int i = 0; i < runs.size(); i++) {
-            final List<Object> ofRun = new ArrayList<>();
-            runs.get(i).forEach(result -> ofRun.add(result.toJson(false)));
             final Map<String, Object> run = new LinkedHashMap<>();
             run.put("run", i + 1);
-            run.put("results", ofRun);
+            run.put("results", runs.get(i).stream().map(result -> result.toJson(false)).toList());
             runList.add(run);
         }
         json.put("runs", runList);
@@ -123,13 +120,13 @@ public record Document(
      * @return a new document.
      */
     public Document found(final String finding) {
-        final List<Object> findings = new ArrayList<>(List.of(finding));
-        if (more.get("findings") instanceof final List<?> before) {
-            findings.addAll(before);
-        }
         final Map<String, Object> fields = new LinkedHashMap<>(more);
-        fields.put("findings", findings);
+        fields.put("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());
         return new Document(command, profile, durability, configuration, machine, results, floors, runs, fields);
+    }
+
+    List<String> findings() {
+        return more.get("findings") instanceof final List<?> findings ? findings.stream().map(String::valueOf).toList() : List.of();
     }
 
     private static List<Result> results(final Object value) {

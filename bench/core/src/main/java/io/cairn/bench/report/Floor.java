@@ -38,8 +38,8 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
             case RING_ROUND_TRIP -> "ring round trip";
             case RING_AT_RATE -> "ring at " + (more.get("rate") instanceof final Number rate ? Figures.count(rate.longValue()) + "/s" : "a rate");
             case AERON_ROUND_TRIP -> "Aeron round trip (" + more.get("transport") + ")";
-            case FORCE -> more.get("method") instanceof final String method ? "force (" + method + ")" : "force";
-            case FORCES_TOGETHER -> "force, " + more.get("threads") + " at once";
+            case FORCE -> more.get("method") instanceof final String method ? "fsync (" + method + ")" : "fsync";
+            case FORCES_TOGETHER -> "fsync, " + more.get("threads") + " at once";
             case GROUP_COMMIT -> "plain group commit";
             case JITTER -> "machine's jitter";
             case JITTER_UNDER_LOAD -> "jitter under the load";

@@ -1,21 +1,19 @@
 package io.cairn.bench.report;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.DoubleFunction;
+import java.util.stream.Stream;
+
+import static io.cairn.bench.report.Html.escape;
 
 /**
  * One document, or several side by side, as a page that needs no network: style, script and drawing are inside. The chart and the tables are plain
  * markup, so the page reads without script too; the script adds the reading line under the pointer and the switching of curves.
  */
 public final class HtmlReport {
-    private static final int PALETTE = 8;
-
     private final List<Document> documents;
     private final List<String> names;
     private final StringBuilder out = new StringBuilder(1 << 16);
@@ -38,12 +36,7 @@ public final class HtmlReport {
 
     private String page() {
         final Document first = documents.get(0);
-        out.append("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n")
-            .append("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n")
-            .append("<meta name=\"color-scheme\" content=\"light dark\">\n")
-            .append("<title>").append(escape(title())).append("</title>\n<style>\n").append(resource("report.css"))
-            .append("</style>\n</head>\n<body>\n")
-            .append("<main>\n<header>\n<h1>").append(escape(title())).append("</h1>\n<p class=\"chips\">");
+        out.append("<main>\n<header>\n<h1>").append(escape(title())).append("</h1>\n<p class=\"chips\">");
         chips(first);
         out.append("</p>\n");
         if (first.more().get("durabilityMeaning") instanceof final String meaning) {
@@ -57,8 +50,7 @@ public final class HtmlReport {
         claims();
         runs();
         context();
-        out.append("</main>\n<script>\n").append(resource("report.js")).append("</script>\n</body>\n</html>\n");
-        return out.toString();
+        return Html.page(title(), out.append("</main>\n<script>\n").append(Html.resource("report.js")).append("</script>\n"));
     }
 
     private String title() {
@@ -111,11 +103,10 @@ public final class HtmlReport {
         final List<PercentileChart.Series> series = new ArrayList<>();
         int colour = 0;
         for (int i = 0; i < documents.size(); i++) {
-            final String prefix = documents.size() > 1 ? names.get(i) + ": " : "";
             for (final Result result : documents.get(i).results()) {
-                if (result.latency() != null && series.size() < PALETTE * 2) {
-                    series.add(new PercentileChart.Series(prefix + result.label(),
-                        String.format(Locale.ROOT, "s%d c%d%s", series.size(), colour % PALETTE, colour >= PALETTE ? " dotted" : ""),
+                if (result.latency() != null && series.size() < Html.PALETTE * 2) {
+                    series.add(new PercentileChart.Series(prefix(i) + result.label(),
+                        String.format(Locale.ROOT, "s%d c%d%s", series.size(), colour % Html.PALETTE, colour >= Html.PALETTE ? " dotted" : ""),
                         result.latency(), result.count()));
                     colour++;
                 }
@@ -130,7 +121,7 @@ public final class HtmlReport {
                 String.format(Locale.ROOT, "s%d floor f-%s", series.size(), floor.name().replaceAll("[^A-Za-z0-9]", "-")), floor.latency(), count));
         }
         out.append("<section class=\"panel\">\n<h2>Latency by percentile</h2>\n<p class=\"note\">Each step to the right is ten times rarer; the time "
-            + "axis is logarithmic. Dashed: what the machine itself needs, measured in the same run.</p>\n<div class=\"legend\">");
+            + "axis is logarithmic. Dashed: baselines of the machine, measured in the same run.</p>\n<div class=\"legend\">");
         for (int i = 0; i < series.size(); i++) {
             out.append("<label><input type=\"checkbox\" checked data-series=\"s").append(i).append("\"><span class=\"key ")
                 .append(escape(series.get(i).styleClass())).append("\"></span>").append(escape(series.get(i).label()))
@@ -141,96 +132,59 @@ public final class HtmlReport {
             .append(Json.writeCompact(series.stream().map(one -> one.latency().curve()).toList())).append("</script>\n</section>\n");
     }
 
-    private void scores() {
-        out.append("<section class=\"panel\">\n<h2>Scores</h2>\n<div class=\"scroll\"><table>\n<thead><tr><th>benchmark</th><th>each</th>"
-            + "<th>per second</th><th>B/op</th></tr></thead>\n<tbody>\n");
-        for (int i = 0; i < documents.size(); i++) {
-            final String prefix = documents.size() > 1 ? names.get(i) + ": " : "";
-            for (final Result result : documents.get(i).results()) {
-                out.append("<tr><th>").append(escape(prefix + result.label())).append("</th><td>")
-                    .append(escape(Figures.nanos(result.achievedRate() <= 0 ? 0 : 1e9 / result.achievedRate()))).append("</td><td>")
-                    .append(Figures.count(result.achievedRate())).append("</td><td>")
-                    .append(Figures.bytesPerOperation(result.allocatedBytesPerOperation())).append("</td></tr>\n");
-            }
-        }
-        out.append("</tbody></table></div>\n</section>\n");
+    private String prefix(final int document) {
+        return documents.size() > 1 ? names.get(document) + ": " : "";
     }
 
     private void table() {
-        if (documents.stream().allMatch(document -> document.results().stream().allMatch(Result::isScored))) {
-            scores();
-            return;
-        }
-        out.append("<section class=\"panel\">\n<h2>Percentiles</h2>\n<div class=\"scroll\"><table>\n<thead><tr><th>series</th>"
-            + "<th>50 %</th><th>90 %</th><th>99 %</th><th>99.9 %</th><th>99.99 %</th><th>max</th><th>ops/s</th><th>count</th>"
-            + "<th>B/op</th></tr></thead>\n<tbody>\n");
+        final boolean isScored = documents.stream().allMatch(document -> document.results().stream().allMatch(Result::isScored));
+        final StringBuilder rows = new StringBuilder();
+        final StringBuilder floorRows = new StringBuilder();
         for (int i = 0; i < documents.size(); i++) {
-            final String prefix = documents.size() > 1 ? names.get(i) + ": " : "";
             for (final Result result : documents.get(i).results()) {
-                out.append("<tr><th>").append(escape(prefix + result.label())).append("</th>");
-                latencyCells(result.latency());
-                out.append("<td>").append(Figures.count(result.achievedRate())).append("</td><td>").append(Figures.count(result.count()))
-                    .append("</td><td>").append(Figures.bytesPerOperation(result.allocatedBytesPerOperation())).append("</td></tr>\n");
+                final String rate = Figures.count(result.achievedRate());
+                final String bytes = Figures.bytesPerOperation(result.allocatedBytesPerOperation());
+                rows.append(Html.row(prefix(i) + result.label(), isScored ?
+                    List.of(Figures.nanos(result.achievedRate() <= 0 ? 0 : 1e9 / result.achievedRate()), rate, bytes) :
+                    cells(result.latency(), rate, Figures.count(result.count()), bytes)));
             }
-        }
-        for (int i = 0; i < documents.size(); i++) {
-            final String prefix = documents.size() > 1 ? names.get(i) + ": " : "";
             for (final Floor floor : documents.get(i).floors()) {
-                out.append("<tr class=\"floor-row\"><th>").append(escape(prefix + floor.label())).append("</th>");
-                latencyCells(floor.latency());
-                out.append("<td></td><td></td><td></td></tr>\n");
+                floorRows.append(Html.row(prefix(i) + floor.label(), cells(floor.latency(), "", "", "")).replace("<tr>", "<tr class=\"floor-row\">"));
             }
         }
-        out.append("</tbody></table></div>\n</section>\n");
+        out.append(isScored ? Html.panel("Scores", Html.table(List.of("benchmark", "each", "per second", "B/op"), rows)) :
+            Html.panel("Percentiles", Html.table(
+                List.of("series", "50 %", "90 %", "99 %", "99.9 %", "99.99 %", "max", "ops/s", "count", "B/op"), rows.append(floorRows))));
     }
 
-    private void latencyCells(final Latency latency) {
-        for (int i = 0; i < Latency.KEYS.size(); i++) {
-            out.append("<td>").append(latency == null ? "–" : escape(Figures.nanos(latency.figures().get(i)))).append("</td>");
-        }
+    private static List<String> cells(final Latency latency, final String... more) {
+        return Stream.concat(Latency.KEYS.stream().map(key -> latency == null ? "–" : Figures.nanos(latency.figure(key))), Stream.of(more)).toList();
     }
 
     private void claims() {
-        final List<String> findings = new ArrayList<>();
-        for (final Document document : documents) {
-            if (document.more().get("findings") instanceof final List<?> list) {
-                list.forEach(item -> findings.add(String.valueOf(item)));
-            }
-        }
+        final List<String> findings = documents.stream().flatMap(document -> document.findings().stream()).toList();
         if (!findings.isEmpty()) {
-            out.append("<section class=\"panel\">\n<h2>What follows from it</h2>\n<ul>\n");
-            findings.forEach(finding -> out.append("<li>").append(escape(finding)).append("</li>\n"));
-            out.append("</ul>\n</section>\n");
+            out.append(Html.panel("Findings", "<ul>" + Html.tags("li", findings) + "</ul>\n"));
         }
     }
 
     private void runs() {
-        final List<Summary> summaries = Summary.of(documents.get(0).runs());
-        if (documents.size() > 1 || documents.get(0).runs().size() < 2) {
+        final List<List<Result>> runs = documents.get(0).runs();
+        if (documents.size() > 1 || runs.size() < 2) {
             return;
         }
-        out.append("<section class=\"panel\">\n<h2>Run by run</h2>\n<p class=\"note\">Median of ").append(documents.get(0).runs().size())
-            .append(" runs, with the lowest and the highest.</p>\n<div class=\"scroll\"><table>\n<thead><tr><th>series</th><th>50 %</th>"
-                + "<th>99 %</th><th>99.9 %</th><th>max</th><th>ops/s</th></tr></thead>\n<tbody>\n");
-        for (final Summary summary : summaries) {
-            out.append("<tr><th>").append(escape(summary.sample().label())).append("</th>");
-            for (final String key : List.of("p50", "p99", "p99.9", "max")) {
-                out.append("<td>");
-                if (summary.median().containsKey(key)) {
-                    range(Figures.nanos(summary.median().get(key)), Figures.nanos(summary.min().get(key)), Figures.nanos(summary.max().get(key)));
-                }
-                out.append("</td>");
-            }
-            out.append("<td>");
-            range(Figures.count(summary.median().get(Summary.RATE)), Figures.count(summary.min().get(Summary.RATE)),
-                Figures.count(summary.max().get(Summary.RATE)));
-            out.append("</td></tr>\n");
+        final StringBuilder rows = new StringBuilder();
+        for (final Summary summary : Summary.of(runs)) {
+            rows.append("<tr><th>").append(escape(summary.sample().label())).append("</th>");
+            Stream.of("p50", "p99", "p99.9", "max").forEach(key -> rows.append(cell(summary.spread(key), Figures::nanos)));
+            rows.append(cell(summary.spread(Summary.RATE), Figures::count)).append("</tr>\n");
         }
-        out.append("</tbody></table></div>\n</section>\n");
+        out.append(Html.panel("Run by run", "<p class=\"note\">Median of " + runs.size() + " runs, with the lowest and the highest.</p>\n"
+            + Html.table(List.of("series", "50 %", "99 %", "99.9 %", "max", "ops/s"), rows)));
     }
 
-    private void range(final String median, final String min, final String max) {
-        out.append(escape(median)).append("<span class=\"range\">").append(escape(min)).append(" – ").append(escape(max)).append("</span>");
+    private static String cell(final Spread spread, final DoubleFunction<String> unit) {
+        return "<td>" + (spread == null ? "" : unit.apply(spread.median()) + "<span class=\"range\">" + spread.range(unit) + "</span>") + "</td>";
     }
 
     private void context() {
@@ -262,20 +216,5 @@ public final class HtmlReport {
             return Figures.count(((Number) value).doubleValue());
         }
         return value == null ? "–" : value.toString();
-    }
-
-    static String escape(final String text) {
-        return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;").replace("\"", "&quot;");
-    }
-
-    private static String resource(final String name) {
-        try (InputStream in = HtmlReport.class.getResourceAsStream(name)) {
-            if (in == null) {
-                throw new IllegalStateException("resource " + name + " is missing from the jar");
-            }
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        }
     }
 }

@@ -178,7 +178,7 @@ final class PercentileChart {
             out.append(String.format(Locale.ROOT,
                 "<path class=\"leader %s\" d=\"M%.1f %.1fH%dL%d %.1f\"/><text class=\"name %s\" x=\"%d\" y=\"%.1f\">%s</text>%n",
                 label.styleClass(), label.fromX() + 4, label.wantedY(), WIDTH - right + 2, WIDTH - right + 14, at[i],
-                label.styleClass(), WIDTH - right + 18, at[i] + 4, HtmlReport.escape(shortened(label.text()))));
+                label.styleClass(), WIDTH - right + 18, at[i] + 4, Html.escape(shortened(label.text()))));
         }
     }
 

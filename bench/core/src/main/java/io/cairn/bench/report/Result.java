@@ -1,6 +1,7 @@
 package io.cairn.bench.report;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -65,6 +66,16 @@ public record Result(
      */
     public String key() {
         return operation + '/' + mode + '/' + more.getOrDefault(VARIANT, "") + '/' + more.getOrDefault("inFlight", "");
+    }
+
+    public Result withMore(final Map<String, Object> fields) {
+        return new Result(operation, mode, rate, achievedRate, count, latency, allocatedBytesPerOperation, fields);
+    }
+
+    /** @return a finding if an open loop fell short of its rate; otherwise nothing. */
+    public List<String> shortfall() {
+        return rate == null || achievedRate >= 0.98 * rate ? List.of() :
+            List.of(label() + ": only " + Figures.count(achievedRate) + "/s were achieved, so latency is mostly queueing");
     }
 
     /**

@@ -28,7 +28,7 @@ public record Spread(double median, double min, double max) {
     /** The same for one value of each run. */
     public static Spread of(final DoubleStream runs) {
         final double[] values = runs.sorted().toArray();
-        return new Spread(Summary.medianOf(values), values[0], values[values.length - 1]);
+        return new Spread((values[(values.length - 1) / 2] + values[values.length / 2]) / 2, values[0], values[values.length - 1]);
     }
 
     private static double value(final Result run, final String figure) {
@@ -45,8 +45,11 @@ public record Spread(double median, double min, double max) {
 
     /** Both ranges in the given unit, and whether they overlap. */
     public String rangesAgainst(final Spread other, final DoubleFunction<String> unit) {
-        return unit.apply(min) + " – " + unit.apply(max) + " against " + unit.apply(other.min) + " – " + unit.apply(other.max)
-            + (overlaps(other) ? ": a tie, runs overlap" : "");
+        return range(unit) + " against " + other.range(unit) + (overlaps(other) ? ": a tie, runs overlap" : "");
+    }
+
+    String range(final DoubleFunction<String> unit) {
+        return unit.apply(min) + " – " + unit.apply(max);
     }
 
     /** As in a document. */

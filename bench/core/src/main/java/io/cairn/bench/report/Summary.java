@@ -1,7 +1,6 @@
 package io.cairn.bench.report;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,11 +9,9 @@ import java.util.Map;
  * Median, lowest and highest over the runs of one series, for each percentile and the rate.
  *
  * @param sample one of the results, for its names.
- * @param median by figure: the names of {@link Latency#KEYS}, and {@code achievedRate}.
- * @param min    by figure.
- * @param max    by figure.
+ * @param spreads by figure: the names of {@link Latency#KEYS} if the series has latencies, and {@link #RATE}.
  */
-public record Summary(Result sample, Map<String, Double> median, Map<String, Double> min, Map<String, Double> max) {
+public record Summary(Result sample, Map<String, Spread> spreads) {
     /** Name of the rate among the figures. */
     public static final String RATE = "achievedRate";
 
@@ -31,46 +28,21 @@ public record Summary(Result sample, Map<String, Double> median, Map<String, Dou
                 byKey.computeIfAbsent(result.key(), key -> new ArrayList<>()).add(result);
             }
         }
-        final List<Summary> summaries = new ArrayList<>();
-        byKey.values().forEach(series -> summaries.add(ofSeries(series)));
-        return summaries;
+        return byKey.values().stream().map(Summary::ofSeries).toList();
     }
 
     private static Summary ofSeries(final List<Result> series) {
-        final Map<String, Double> median = new LinkedHashMap<>();
-        final Map<String, Double> min = new LinkedHashMap<>();
-        final Map<String, Double> max = new LinkedHashMap<>();
-        final Map<String, double[]> figures = new LinkedHashMap<>();
+        final Map<String, Spread> spreads = new LinkedHashMap<>();
         if (series.stream().allMatch(result -> result.latency() != null)) {
-            for (int i = 0; i < Latency.KEYS.size(); i++) {
-                final int figure = i;
-                figures.put(Latency.KEYS.get(i), series.stream().mapToDouble(result -> result.latency().figures().get(figure)).toArray());
-            }
+            Latency.KEYS.forEach(key -> spreads.put(key, Spread.of(series, key)));
         }
-        figures.put(RATE, series.stream().mapToDouble(Result::achievedRate).toArray());
-        figures.forEach((name, values) -> {
-            Arrays.sort(values);
-            median.put(name, medianOf(values));
-            min.put(name, values[0]);
-            max.put(name, values[values.length - 1]);
-        });
-        return new Summary(series.get(0), median, min, max);
+        spreads.put(RATE, Spread.of(series, RATE));
+        return new Summary(series.get(0), spreads);
     }
 
-    /**
-     * The middle of sorted values, or the mean of the two in the middle.
-     *
-     * @param sorted ascending, at least one.
-     * @return the median.
-     */
-    public static double medianOf(final double[] sorted) {
-        final int middle = sorted.length / 2;
-        return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-    }
-
-    /** Median and range of one figure. */
+    /** @return null if the series has no such figure. */
     public Spread spread(final String figure) {
-        return new Spread(median.get(figure), min.get(figure), max.get(figure));
+        return spreads.get(figure);
     }
 
     Map<String, Object> toJson() {
@@ -80,9 +52,11 @@ public record Summary(Result sample, Map<String, Double> median, Map<String, Dou
         if (sample.more().containsKey(Result.VARIANT)) {
             json.put(Result.VARIANT, sample.more().get(Result.VARIANT));
         }
-        json.put("median", median);
-        json.put("min", min);
-        json.put("max", max);
+        for (final String part : List.of("median", "min", "max")) {
+            final Map<String, Object> figures = new LinkedHashMap<>();
+            spreads.forEach((figure, spread) -> figures.put(figure, spread.toJson().get(part)));
+            json.put(part, figures);
+        }
         return json;
     }
 }

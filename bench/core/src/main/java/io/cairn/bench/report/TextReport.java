@@ -55,7 +55,7 @@ public final class TextReport {
             document.results().forEach(result -> row(result.label(), result));
         }
         if (!document.floors().isEmpty()) {
-            out.append("the machine itself, in this run\n");
+            out.append("baselines of the machine, in this run\n");
             for (final Floor floor : document.floors()) {
                 name("  " + floor.label());
                 figures(floor.latency());
@@ -64,9 +64,8 @@ public final class TextReport {
         }
         allocations(document);
         spread(document);
-        if (document.more().get("findings") instanceof final List<?> findings && !findings.isEmpty()) {
-            out.append('\n');
-            findings.forEach(finding -> out.append(finding).append('\n'));
+        if (!document.findings().isEmpty()) {
+            out.append('\n').append(String.join("\n", document.findings())).append('\n');
         }
         return out.toString();
     }
@@ -156,7 +155,7 @@ public final class TextReport {
                 compareRow(names.get(i), result, documents.get(i));
             }
         }
-        out.append("\nthe machine itself, in each run\n");
+        out.append("\nbaselines of the machine, in each run\n");
         for (int i = 0; i < documents.size(); i++) {
             for (final Floor floor : documents.get(i).floors()) {
                 name("  " + names.get(i) + ": " + floor.label());
@@ -188,7 +187,7 @@ public final class TextReport {
         }
         name("    " + documentName);
         out.append(askedOtherwise == null ? "  (not in this document)\n" :
-            "  (asked for " + Figures.count(askedOtherwise.rate()) + "/s, which is another question)\n");
+            "  (measured at " + Figures.count(askedOtherwise.rate()) + "/s, so not comparable)\n");
     }
 
     private void header() {
@@ -238,20 +237,18 @@ public final class TextReport {
         out.append("\nmedian of ").append(document.runs().size()).append(" runs (lowest – highest)\n");
         for (final Summary summary : Summary.of(document.runs())) {
             name("  " + summary.sample().label());
-            if (summary.median().containsKey("p50")) {
-                range("50%", summary, "p50");
-                range("99%", summary, "p99");
-                range("99.9%", summary, "p99.9");
+            if (summary.spread("p50") != null) {
+                range("50%", summary.spread("p50"));
+                range("99%", summary.spread("p99"));
+                range("99.9%", summary.spread("p99.9"));
             }
-            out.append("  ").append(Figures.count(summary.median().get(Summary.RATE))).append("/s (")
-                .append(Figures.count(summary.min().get(Summary.RATE))).append(" – ")
-                .append(Figures.count(summary.max().get(Summary.RATE))).append(")\n");
+            final Spread rate = summary.spread(Summary.RATE);
+            out.append("  ").append(Figures.count(rate.median())).append("/s (").append(rate.range(Figures::count)).append(")\n");
         }
     }
 
-    private void range(final String title, final Summary summary, final String key) {
-        final String text = "  " + title + ' ' + Figures.nanos(summary.median().get(key)) + " (" + Figures.nanos(summary.min().get(key)) + " – "
-            + Figures.nanos(summary.max().get(key)) + ')';
+    private void range(final String title, final Spread spread) {
+        final String text = "  " + title + ' ' + Figures.nanos(spread.median()) + " (" + spread.range(Figures::nanos) + ')';
         out.append(String.format(Locale.ROOT, "%-38s", text));
     }
 

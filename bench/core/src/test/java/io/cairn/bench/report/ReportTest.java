@@ -105,7 +105,7 @@ final class ReportTest {
     @Test
     void shouldShowEverySeriesAndFloorInTheTable() {
         final String text = TextReport.render(document);
-        for (final String expected : List.of("put, open 20,000/s", "get, closed 1 in flight", "ring round trip", "force (pwrite_fdatasync)",
+        for (final String expected : List.of("put, open 20,000/s", "get, closed 1 in flight", "ring round trip", "fsync (pwrite_fdatasync)",
             "machine's jitter", "durability group (forced before", "99.99%", "median of 3 runs", "1.08 ×", "B/op")) {
             assertTrue(text.contains(expected), "missing: " + expected + "\n" + text);
         }
@@ -124,7 +124,7 @@ final class ReportTest {
         final Result base = Samples.result("put", "open", 20_000L, 100_000, 0.2, 1);
         final Document first = with(base);
         final String other = TextReport.compare(List.of(first, with(Samples.result("put", "open", 50_000L, 100_000, 0.2, 1))), List.of("a", "b"));
-        assertTrue(other.contains("(asked for 50,000/s, which is another question)"), other);
+        assertTrue(other.contains("(measured at 50,000/s, so not comparable)"), other);
         assertFalse(other.contains("×"), other);
         final String faster = TextReport.compare(List.of(first, with(Samples.result("put", "open", 20_000L, 100, 0.2, 1))), List.of("a", "b"));
         assertTrue(faster.contains("< 0.01 ×") && !faster.contains("0.00 ×"), faster);

@@ -12,6 +12,7 @@ import io.cairn.bench.peers.capacity.CapacityRun;
 import io.cairn.bench.peers.service.StoreWorker;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
+import io.cairn.bench.report.Spread;
 import io.cairn.engine.config.ConfigKeys;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -187,12 +188,10 @@ final class CapacityCommand implements Callable<Integer> {
     }
 
     private static String summary(final List<Double> values) {
-        final List<Double> sorted = values.stream().sorted().toList();
-        if (sorted.isEmpty()) {
+        if (values.isEmpty()) {
             return "-";
         }
-        final double median = (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
-        final String format = sorted.size() == 1 ? "%,.0f" : "%,.0f (%,.0f to %,.0f)";
-        return String.format(Locale.ROOT, format, median, sorted.get(0), sorted.get(sorted.size() - 1));
+        final Spread spread = Spread.of(values.stream().mapToDouble(Double::doubleValue));
+        return String.format(Locale.ROOT, values.size() == 1 ? "%,.0f" : "%,.0f (%,.0f to %,.0f)", spread.median(), spread.min(), spread.max());
     }
 }

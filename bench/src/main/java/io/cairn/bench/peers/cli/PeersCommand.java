@@ -19,7 +19,6 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
-import io.cairn.wal.io.FileTrees;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,7 +26,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -117,18 +115,10 @@ final class PeersCommand implements Callable<Integer> {
             return 0;
         }
         output.check();
-        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            final Path place = directory.path().resolve("peers-bench");
-            try {
-                Files.createDirectories(place);
-                return measure(directory, place, suite, peers, plan);
-            } finally {
-                FileTrees.delete(place);
-            }
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            return measure(directory, directory.scratch("peers-bench"), suite, peers, plan);
         } catch (final IOException ex) {
             throw new BenchException("the peers cannot be measured: " + Failures.reason(ex), ex);
-        } finally {
-            progress.done();
         }
     }
 
@@ -204,7 +194,7 @@ final class PeersCommand implements Callable<Integer> {
         findings.add("durability group, or forced: every product acknowledges a write after an fsync; os: none does");
         findings.addAll(SnapshotPause.findings(medians));
         run.facts().forEach((peer, facts) -> findings.addAll(Footprint.findings(peer, facts)));
-        run.passedOver().forEach((peer, reason) -> findings.add(peer + " was passed over: " + reason));
+        run.passedOver().forEach((peer, reason) -> findings.add(peer + " was skipped: " + reason));
         if (directory.isInMemory()) {
             findings.add("the data directory is in memory: fsync reaches no disk, and the forced series mean nothing here");
         }

@@ -9,14 +9,11 @@ import io.cairn.engine.ClusterContext;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.Durability;
 import org.agrona.CloseHelper;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -63,14 +60,7 @@ final class CairnMembers implements Members {
         for (int member = 0; member < MemberSettings.COUNT; member++) {
             cluster.member(member, endpoint(member));
         }
-        final EngineContext context = new EngineContext().dataDirectory(settings.memberDirectory(id)).cluster(cluster)
-            .set(ConfigKeys.DURABILITY, durability(settings.isForced()).name().toLowerCase(Locale.ROOT));
-        settings.cairnKeys().forEach(context::set);
-        return context;
-    }
-
-    static Durability durability(final boolean isForced) {
-        return isForced ? Durability.GROUP : Durability.OS;
+        return settings.cairn().context(settings.memberDirectory(id)).cluster(cluster);
     }
 
     /** A client without a thread. */

@@ -141,12 +141,11 @@ final class ClusterPeer implements Peer {
             session.open(puts, keys, plan.rate(), 1 + plan.compileNs() / 4);
             session.closed(puts, keys, 1, 1 + plan.compileNs() / 4, Long.MAX_VALUE);
         }
-        final ClusterPhases phases = new ClusterPhases(turn, session);
         final long rate = turn.plan().rate();
         return List.of(
             turn.closed(session, PUT, LoadOperation.PUT, 1),
-            phases.open(PUT, rate),
-            phases.open("busy put", BUSY * rate),
+            turn.open(session, PUT, LoadOperation.PUT, rate),
+            turn.open(session, "busy put", LoadOperation.PUT, BUSY * rate),
             turn.closed(session, PUT, LoadOperation.PUT, MANY));
     }
 

@@ -1,9 +1,11 @@
 package io.cairn.bench.peers.cluster;
 
+import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
 
 import java.nio.file.Path;
 import java.util.Map;
@@ -33,14 +35,14 @@ record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, 
         return new KeyBytes(keyBytes, valueBytes);
     }
 
-    /** What Cairn is told beside its profile, by key: nobody else here writes a snapshot without being asked. */
-    Map<String, String> cairnKeys() {
-        return Map.of(
+    /** What Cairn is told beside its profile: nobody else here writes a snapshot without being asked. */
+    EngineSettings cairn() {
+        return new EngineSettings(null, isForced ? Durability.GROUP : Durability.OS, null, Map.of(
             ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES.name(), "0",
             ConfigKeys.SNAPSHOT_TRIGGER_BYTES.name(), "0",
             ConfigKeys.SNAPSHOT_TRIGGER_RATIO.name(), "0",
             ConfigKeys.SNAPSHOT_TRIGGER_REPLAY.name(), "0",
-            ConfigKeys.SNAPSHOT_TRIGGER_IDLE.name(), "0");
+            ConfigKeys.SNAPSHOT_TRIGGER_IDLE.name(), "0"));
     }
 
     /** Where a member has its data. */

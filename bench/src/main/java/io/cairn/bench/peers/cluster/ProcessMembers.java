@@ -2,7 +2,6 @@ package io.cairn.bench.peers.cluster;
 
 import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EmbeddedTarget;
-import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.Target;
 import io.cairn.engine.admin.AdminRequest;
 import org.agrona.CloseHelper;
@@ -29,8 +28,8 @@ final class ProcessMembers implements Members {
     }
 
     static ProcessMembers launch(final MemberSettings settings) {
-        final EngineSettings engine = new EngineSettings(null, CairnMembers.durability(settings.isForced()), null, settings.cairnKeys());
-        final ProcessCluster cluster = ProcessCluster.launch(settings.directory(), engine, MemberSettings.COUNT, settings.inFlightMax());
+        final ProcessCluster cluster =
+            ProcessCluster.launch(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null);
         try {
             cluster.wake();
             return new ProcessMembers(

@@ -73,11 +73,11 @@ final class SnapshotPhase {
         fill(session);
         final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, settings.keys(), plan.seed());
         final long compileNs = members.isNewJvm() ? plan.compileNs() - (System.nanoTime() - startNs) : 0;
-        check("before the snapshots", session.open(PUTS, keys, rate, Math.max(plan.warmUpNs(), compileNs)));
+        session.open(PUTS, keys, rate, Math.max(plan.warmUpNs(), compileNs)).requireSuccess("before the snapshots");
         final SnapshotWatch watch = new SnapshotWatch(members);
         jitter.reset();
         final PhaseOutcome outcome = session.openWhile(PUTS, keys, rate, patienceNs, watch);
-        check("during the snapshots", outcome);
+        outcome.requireSuccess("during the snapshots");
         if (!watch.isWritten()) {
             throw new IllegalStateException("not every member had written its snapshot of " + Figures.bytes(stateBytes) + " after " + patience());
         }
@@ -90,7 +90,7 @@ final class SnapshotPhase {
     private void fill(final LoadSession session) {
         final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, settings.keys(), plan.seed());
         final PhaseOutcome outcome = session.closed(PUTS, keys, ClusterPeer.MANY, patienceNs, settings.keys());
-        check("before the state had its size", outcome);
+        outcome.requireSuccess("before the state had its size");
         final long completed = outcome.tally().completed();
         if (completed < settings.keys()) {
             throw new IllegalStateException("the state had " + Figures.bytes((double) completed * (settings.keyBytes() + settings.valueBytes()))
@@ -100,12 +100,5 @@ final class SnapshotPhase {
 
     private String patience() {
         return TimeUnit.NANOSECONDS.toSeconds(patienceNs) + " s";
-    }
-
-    private static void check(final String when, final PhaseOutcome outcome) {
-        if (outcome.failed() > 0 || outcome.tally().unanswered() > 0) {
-            throw new IllegalStateException(
-                when + ' ' + outcome.failed() + " puts failed, " + outcome.tally().unanswered() + " were never answered");
-        }
     }
 }
