@@ -37,4 +37,8 @@ public interface Suite {
      * @return peers that are not open.
      */
     List<Peer> peers(PeersPlan plan);
+
+    /** Stops what its peers share, after their last turn. */
+    default void close() {
+    }
 }

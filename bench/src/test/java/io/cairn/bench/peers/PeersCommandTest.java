@@ -99,7 +99,7 @@ final class PeersCommandTest {
         }
     }
 
-    /** Four brokers are started. */
+    /** A broker is started. */
     @Test
     @Tag("soak")
     void shouldRunTheSameTopologyOnBothKindsOfStore() {

@@ -45,7 +45,7 @@ import java.util.concurrent.TimeUnit;
             + "durability and durations. The report shows losses as well as wins.",
         "Suites: service (many threads share an embedded store), kv (one thread), log (appending records), cluster (replicated commands), "
             + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
-            + "topology (an application of Kafka Streams on a broker that is started for it); minutes each, the last three ten or more."
+            + "topology (an application of Kafka Streams on a broker that is started for it); each takes minutes."
     })
 final class PeersCommand implements Callable<Integer> {
     static final String STREAMS = "streams";
@@ -116,7 +116,11 @@ final class PeersCommand implements Callable<Integer> {
         }
         output.check();
         try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            return measure(directory, directory.scratch("peers-bench"), suite, peers, plan);
+            try {
+                return measure(directory, directory.scratch("peers-bench"), suite, peers, plan);
+            } finally {
+                suite.close();
+            }
         } catch (final IOException ex) {
             throw new BenchException("the peers cannot be measured: " + Failures.reason(ex), ex);
         }

@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,32 +17,47 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A broker of one node on the loopback, in a process that ends with this one at the latest.
+ * A broker of one node on the loopback, in a process that ends with this one at the latest. All turns share it, so that none measures its start or
+ * its JIT compiler.
  */
 final class BrokerProcess {
     private static final int START_MS = 90_000;
 
-    private final Path directory;
     private final Thread hook = new Thread(this::kill, "broker-end");
     private volatile Process process;
+    private Path directory;
     private String address;
+    private Admin admin;
 
-    BrokerProcess(final Path directory) {
-        this.directory = directory;
-        Runtime.getRuntime().addShutdownHook(hook);
-    }
-
-    /** Returns when the topic is there, with one partition. */
-    void start(final String topic) throws IOException, InterruptedException, ExecutionException {
+    /** Does nothing if it runs already. */
+    void start(final Path place) throws IOException, InterruptedException {
+        if (admin != null) {
+            return;
+        }
+        if (directory == null) {
+            Runtime.getRuntime().addShutdownHook(hook);
+        }
+        directory = place;
         final String settings = Files.writeString(Files.createDirectories(directory).resolve("server.properties"), settings()).toString();
         run("kafka.tools.StorageTool", "format", "-t", Uuid.randomUuid().toString(), "-c", settings);
         if (!process.waitFor(START_MS, TimeUnit.MILLISECONDS) || process.exitValue() != 0) {
             throw new IOException("the broker's directory cannot be made: " + Files.readString(directory.resolve("output.txt")));
         }
         run("kafka.Kafka", settings);
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", address, "default.api.timeout.ms", START_MS))) {
+        admin = Admin.create(Map.of("bootstrap.servers", address, "default.api.timeout.ms", START_MS));
+    }
+
+    /** With one partition; false if it exists. */
+    boolean createTopic(final String topic) throws InterruptedException, ExecutionException {
+        final boolean isNew = !admin.listTopics().names().get().contains(topic);
+        if (isNew) {
             admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
         }
+        return isNew;
+    }
+
+    void deleteTopics(final String prefix) throws InterruptedException, ExecutionException {
+        admin.deleteTopics(admin.listTopics().names().get().stream().filter(topic -> topic.startsWith(prefix)).toList()).all().get();
     }
 
     private String settings() throws IOException {
@@ -56,6 +72,7 @@ final class BrokerProcess {
                 controller.listener.names=CONTROLLER
                 log.dirs=log
                 log.cleaner.backoff.ms=86400000
+                log.segment.delete.delay.ms=0
                 offsets.topic.replication.factor=1
                 offsets.topic.num.partitions=1
                 group.initial.rebalance.delay.ms=0
@@ -87,6 +104,9 @@ final class BrokerProcess {
     }
 
     void stop() {
+        if (admin != null) {
+            admin.close(Duration.ZERO);
+        }
         kill();
         Runtime.getRuntime().removeShutdownHook(hook);
     }

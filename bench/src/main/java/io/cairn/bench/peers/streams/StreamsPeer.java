@@ -86,11 +86,14 @@ final class StreamsPeer implements Peer {
         return true;
     }
 
+    /** No store of Kafka Streams fsyncs what it commits: the changelog has it. */
+    @Override
+    public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
+        return !isForced;
+    }
+
     @Override
     public void open(final Turn turn) {
-        if (turn.isForced()) {
-            return;
-        }
         memoryBytesBefore = Footprint.memoryBytes();
         open(turn, false);
         if (!isLoaded) {
@@ -113,27 +116,24 @@ final class StreamsPeer implements Peer {
         committedNs = System.nanoTime();
     }
 
-    /** No store of Kafka Streams forces what it commits: the changelog has it. */
     @Override
     public List<Result> measure(final Turn turn) throws Exception {
         final List<Result> results = new ArrayList<>();
-        if (!turn.isForced()) {
-            final LoadSession session = turn.session(new CallTarget(this::run), 1);
-            results.add(turn.closed(session, "put", LoadOperation.PUT, 1));
-            results.add(turn.open(session, "put", LoadOperation.PUT));
-            results.add(turn.closed(session, "get", LoadOperation.GET, 1));
-            results.add(turn.closed(session, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
-            results.add(turn.throughput("restore", this::restore));
-            results.add(sustained(turn, "get", LoadOperation.GET, SHORT));
-            results.add(sustained(turn, "put", LoadOperation.PUT, LONG));
-            Footprint.noteSustained(turn, memoryBytesBefore);
-            store.commit(Map.of(CHANGELOG, stamp));
-            store.close();
-            open(turn, true);
-            results.add(turn.closed(session, "put, transactional", LoadOperation.PUT, 1));
-            results.add(turn.open(session, "put, transactional", LoadOperation.PUT));
-            results.add(sustained(turn, "put, transactional", LoadOperation.PUT, 2 * SHORT));
-        }
+        final LoadSession session = turn.session(new CallTarget(this::run), 1);
+        results.add(turn.closed(session, "put", LoadOperation.PUT, 1));
+        results.add(turn.open(session, "put", LoadOperation.PUT));
+        results.add(turn.closed(session, "get", LoadOperation.GET, 1));
+        results.add(turn.closed(session, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
+        results.add(turn.throughput("restore", this::restore));
+        results.add(sustained(turn, "get", LoadOperation.GET, SHORT));
+        results.add(sustained(turn, "put", LoadOperation.PUT, LONG));
+        Footprint.noteSustained(turn, memoryBytesBefore);
+        store.commit(Map.of(CHANGELOG, stamp));
+        store.close();
+        open(turn, true);
+        results.add(turn.closed(session, "put, transactional", LoadOperation.PUT, 1));
+        results.add(turn.open(session, "put, transactional", LoadOperation.PUT));
+        results.add(sustained(turn, "put, transactional", LoadOperation.PUT, 2 * SHORT));
         return results;
     }
 

@@ -34,21 +34,22 @@ import java.util.concurrent.TimeUnit;
  * that from the changelog. Everything but the kind of store is as Kafka Streams has it by default.
  */
 final class TopologyPeer implements Peer {
-    private static final String TOPIC = "input";
     private static final int PASSES = 2;
     private static final int WARM_UP_KEYS = 300_000;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     /** Waited for beyond that, for each key. */
-    private static final Duration PATIENCE_PER_KEY = Duration.ofNanos(400_000);
+    private static final Duration TIMEOUT_PER_KEY = Duration.ofNanos(400_000);
 
     private final String name;
     private final Class<? extends DslStoreSuppliers> suppliers;
-    private BrokerProcess broker;
+    private final BrokerProcess broker;
+    private int turns;
     private int keys;
 
-    TopologyPeer(final String name, final Class<? extends DslStoreSuppliers> suppliers) {
+    TopologyPeer(final String name, final Class<? extends DslStoreSuppliers> suppliers, final BrokerProcess broker) {
         this.name = name;
         this.suppliers = suppliers;
+        this.broker = broker;
     }
 
     @Override
@@ -68,20 +69,32 @@ final class TopologyPeer implements Peer {
     }
 
     @Override
+    public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
+        return !isForced;
+    }
+
+    @Override
     public void open(final Turn turn) throws Exception {
-        if (turn.isForced()) {
-            return;
-        }
+        turns++;
         keys = turn.isWarmUp() ? Math.min(WARM_UP_KEYS, turn.plan().keys()) : turn.plan().keys();
-        broker = new BrokerProcess(turn.directory().resolve("broker"));
-        broker.start(TOPIC);
+        broker.start(turn.directory().resolveSibling("broker"));
+        if (broker.createTopic(input())) {
+            fill(turn);
+        }
+    }
+
+    private String input() {
+        return "input-" + keys;
+    }
+
+    private void fill(final Turn turn) {
         final KeyBytes bytes = new KeyBytes(turn.plan().keyBytes(), turn.plan().valueBytes());
         // One request at a time: a topic that is new may refuse the first.
         final Map<String, Object> settings = Map.of("bootstrap.servers", broker.address(), "max.in.flight.requests.per.connection", 1);
         try (Producer<byte[], byte[]> producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
             for (byte pass = 0; pass < PASSES; pass++) {
                 for (int number = 0; number < keys; number++) {
-                    producer.send(new ProducerRecord<>(TOPIC, bytes.key(number).byteArray().clone(), new byte[] {pass}));
+                    producer.send(new ProducerRecord<>(input(), bytes.key(number).byteArray().clone(), new byte[] {pass}));
                 }
             }
         }
@@ -89,24 +102,23 @@ final class TopologyPeer implements Peer {
 
     @Override
     public List<Result> measure(final Turn turn) throws Exception {
-        if (turn.isForced()) {
-            return List.of();
-        }
         final Count count = new Count((long) PASSES * keys);
         final Result aggregated = run(application(turn, count, "first"), count.result);
         final Restore restore = new Restore();
         final KafkaStreams blank = application(turn, count, "second");
         blank.setGlobalStateRestoreListener(restore);
-        return List.of(aggregated, run(blank, restore.result));
+        final Result restored = run(blank, restore.result);
+        broker.deleteTopics(name);
+        return List.of(aggregated, restored);
     }
 
     private KafkaStreams application(final Turn turn, final Count count, final String directory) {
         final StreamsBuilder builder = new StreamsBuilder();
-        builder.stream(TOPIC, Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
+        builder.stream(input(), Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
             .groupByKey()
             .aggregate(() -> new byte[turn.plan().valueBytes()], count, Materialized.with(Serdes.ByteArray(), Serdes.ByteArray()));
         return new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
-            StreamsConfig.APPLICATION_ID_CONFIG, "bench",
+            StreamsConfig.APPLICATION_ID_CONFIG, name + "-" + turns,
             StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, broker.address(),
             StreamsConfig.STATE_DIR_CONFIG, turn.directory().resolve(directory).toString(),
             StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, suppliers,
@@ -121,18 +133,15 @@ final class TopologyPeer implements Peer {
                 return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
             });
             application.start();
-            return result.get(PATIENCE.plus(PATIENCE_PER_KEY.multipliedBy(keys)).toSeconds(), TimeUnit.SECONDS);
+            return result.get(TIMEOUT.plus(TIMEOUT_PER_KEY.multipliedBy(keys)).toSeconds(), TimeUnit.SECONDS);
         } finally {
-            application.close(PATIENCE);
+            application.close(TIMEOUT);
         }
     }
 
     @Override
     public void close() {
-        if (broker != null) {
-            broker.stop();
-            broker = null;
-        }
+        // The applications are closed, and the suite stops the broker.
     }
 
     /** Each record says how many of its key came before, which the store must know too. Owned by the stream thread. */

@@ -12,6 +12,8 @@ import java.util.List;
  * A whole application of Kafka Streams, moved from one kind of store to the other by the one setting.
  */
 public final class TopologySuite implements Suite {
+    private final BrokerProcess broker = new BrokerProcess();
+
     @Override
     public String name() {
         return "topology";
@@ -25,7 +27,12 @@ public final class TopologySuite implements Suite {
     @Override
     public List<Peer> peers(final PeersPlan plan) {
         return List.of(
-            new TopologyPeer("cairn", CairnDslStoreSuppliers.class),
-            new TopologyPeer("rocksdb", BuiltInDslStoreSuppliers.RocksDBDslStoreSuppliers.class));
+            new TopologyPeer("cairn", CairnDslStoreSuppliers.class, broker),
+            new TopologyPeer("rocksdb", BuiltInDslStoreSuppliers.RocksDBDslStoreSuppliers.class, broker));
+    }
+
+    @Override
+    public void close() {
+        broker.stop();
     }
 }
