@@ -44,8 +44,8 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
     }
 
     @Override
-    final void restore(final ConsumerRecord<byte[], byte[]> record) {
-        pages().put(entries, record.key(), record.value());
+    final void restore(final StorePages opened, final ConsumerRecord<byte[], byte[]> record) {
+        opened.put(entries, record.key(), record.value());
     }
 
     @Override

@@ -73,7 +73,7 @@ class CairnSessionStore extends PagedStore implements SessionStore<Bytes, byte[]
     }
 
     @Override
-    final void restore(final ConsumerRecord<byte[], byte[]> record) {
+    final void restore(final StorePages opened, final ConsumerRecord<byte[], byte[]> record) {
         segments.put(record.key(), record.value());
     }
 

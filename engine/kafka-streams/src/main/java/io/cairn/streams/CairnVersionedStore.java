@@ -77,7 +77,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
     }
 
     @Override
-    void restore(final ConsumerRecord<byte[], byte[]> record) {
+    void restore(final StorePages opened, final ConsumerRecord<byte[], byte[]> record) {
         if (record.timestamp() >= streamTimeMs - historyMs) {
             putVersion(record.key(), record.value(), record.timestamp());
         }

@@ -111,7 +111,7 @@ class CairnWindowStore extends PagedStore implements WindowStore<Bytes, byte[]> 
     }
 
     @Override
-    final void restore(final ConsumerRecord<byte[], byte[]> record) {
+    final void restore(final StorePages opened, final ConsumerRecord<byte[], byte[]> record) {
         segments.put(record.key(), record.value());
     }
 

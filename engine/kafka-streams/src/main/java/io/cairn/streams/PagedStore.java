@@ -27,10 +27,12 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -40,16 +42,23 @@ import java.util.function.Supplier;
  *
  * <p>One thread writes at a time: the one that restores, then the one that processes. Any other may read. All hold the lock of the
  * {@link StorePages} while they do.
+ *
+ * <p>Large changelog batches are applied by a {@link RestoreQueue} after the restore callback has returned. Every call waits for them before it takes
+ * the lock, so no commit records the offset of a record that is not in the pages. A batch that throws fails the store: its next call throws, and no
+ * further snapshot is taken.
  */
 abstract class PagedStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(PagedStore.class);
     /** What Kafka Streams writes for a task's offset that nobody knows: it restores from the beginning then. */
     private static final long UNKNOWN_OFFSET = -4;
     private static final int RECORDS_PER_LOCK = 64;
+    /** Fewer are not worth waking another thread. */
+    private static final int QUEUED_RECORDS_MIN = 128;
     private static final long ABOVE_ANY_LIMIT_BYTES = 1L << 40;
 
     private final String name;
     private final Layout layout;
+    private final RestoreQueue restores = new RestoreQueue();
     private volatile StorePages pages;
     private StoreSnapshots snapshots;
     private StateStoreContext context;
@@ -70,7 +79,7 @@ abstract class PagedStore implements StateStore {
     abstract void open(StorePages opened);
 
     /** Applies a record of the changelog. The lock is held. */
-    abstract void restore(ConsumerRecord<byte[], byte[]> record);
+    abstract void restore(StorePages opened, ConsumerRecord<byte[], byte[]> record);
 
     /** Stores an entry that had another layout, given its key as in the changelog. The lock is held. */
     abstract void migrate(StorePages opened, byte[] key, byte[] value);
@@ -126,7 +135,23 @@ abstract class PagedStore implements StateStore {
     }
 
     private void restoreAll(final Collection<ConsumerRecord<byte[], byte[]>> records, final boolean isConsistencyAsked) {
-        final StorePages open = pages();
+        final StorePages open = pages;
+        if (open == null || records.size() < QUEUED_RECORDS_MIN) {
+            apply(pages(), records, isConsistencyAsked);
+            return;
+        }
+        open.checkReadable();
+        final List<ConsumerRecord<byte[], byte[]>> batch = new ArrayList<>(records);
+        restores.add(() -> {
+            try {
+                apply(open, batch, isConsistencyAsked);
+            } catch (final RuntimeException | Error ex) {
+                open.fail(ex);
+            }
+        });
+    }
+
+    private void apply(final StorePages open, final Collection<ConsumerRecord<byte[], byte[]>> records, final boolean isConsistencyAsked) {
         synchronized (open) {
             beforeRestore(records);
         }
@@ -136,7 +161,7 @@ abstract class PagedStore implements StateStore {
                 final Position seen = position.get();
                 for (int i = 0; i < RECORDS_PER_LOCK && remaining.hasNext(); i++) {
                     final ConsumerRecord<byte[], byte[]> record = remaining.next();
-                    restore(record);
+                    restore(open, record);
                     ChangelogRecordDeserializationHelper.applyChecksAndUpdatePosition(record, isConsistencyAsked, seen);
                 }
                 if (isConsistencyAsked) {
@@ -150,9 +175,19 @@ abstract class PagedStore implements StateStore {
     void beforeRestore(final Collection<ConsumerRecord<byte[], byte[]>> records) {
     }
 
+    /** The pages with all records that were restored before this call; null if the store is closed. */
+    private StorePages pagesIfOpen() {
+        final StorePages open = pages;
+        // A thread that holds the lock has waited before it took it, or applies a batch.
+        if (open != null && !restores.isEmpty() && !Thread.holdsLock(open)) {
+            restores.await();
+        }
+        return open;
+    }
+
     /** Throws if the store is closed. */
     final StorePages pages() {
-        final StorePages open = pages;
+        final StorePages open = pagesIfOpen();
         if (open == null) {
             throw new InvalidStateStoreException("Store " + name + " is currently closed");
         }
@@ -187,7 +222,7 @@ abstract class PagedStore implements StateStore {
 
     @Override
     public final void commit(final Map<TopicPartition, Long> changelogOffsets) {
-        final StorePages open = pages;
+        final StorePages open = pagesIfOpen();
         if (open != null) {
             synchronized (open) {
                 final ByteBuffer bytes = PositionSerde.serialize(position.get());
@@ -250,7 +285,7 @@ abstract class PagedStore implements StateStore {
     /** Not a copy, as in Kafka's window stores: the changelog asks for it with every record. */
     @Override
     public final Position getPosition() {
-        final StorePages open = pages;
+        final StorePages open = pagesIfOpen();
         if (open == null) {
             return position.get();
         }
@@ -293,7 +328,7 @@ abstract class PagedStore implements StateStore {
      */
     @Override
     public final void close() {
-        final StorePages open = pages;
+        final StorePages open = pagesIfOpen();
         if (open == null) {
             return;
         }

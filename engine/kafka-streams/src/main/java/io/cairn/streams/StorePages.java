@@ -40,7 +40,7 @@ final class StorePages {
     /** Neither a snapshot nor a record has been seen: no offset can belong to this. */
     private boolean isBlank;
     private boolean isRestoring;
-    private Throwable failure;
+    private volatile Throwable failure;
     /** The state of the last commit; null unless the store is transactional and was written since. */
     private Pin committed;
     /** The state as it is now, for iterators; null since a change. */
@@ -50,6 +50,8 @@ final class StorePages {
     private long uncommittedBytes;
     /** Committed, and in no snapshot. */
     private long unsavedBytes;
+    /** Restored since the last commit, and in no snapshot. They make none due: without their offsets it would not shorten the next restore. */
+    private long restoredBytes;
     /** Whether there are uncommitted writes that no snapshot has. */
     private boolean hasUnsavedWrites;
     private long savedNs = System.nanoTime();
@@ -153,7 +155,7 @@ final class StorePages {
     private void beforeChange(final long bytes) {
         checkReadable();
         if (isRestoring && uncommittedBytes == 0) {
-            unsavedBytes += bytes + ENTRY_BYTES;
+            restoredBytes += bytes + ENTRY_BYTES;
         } else {
             if (settings.isTransactional() && committed == null) {
                 committed = freeze();
@@ -227,7 +229,7 @@ final class StorePages {
         return !isClosed;
     }
 
-    /** Under the lock. */
+    /** Needs no lock. */
     void checkReadable() {
         if (isClosed) {
             throw new InvalidStateStoreException("Store " + name + " is currently closed");
@@ -261,7 +263,8 @@ final class StorePages {
         } catch (final PageStateException ex) {
             throw fail(ex);
         }
-        unsavedBytes += uncommittedBytes;
+        unsavedBytes += restoredBytes + uncommittedBytes;
+        restoredBytes = 0;
         uncommittedBytes = 0;
         hasUnsavedWrites = false;
         if (committed != null) {
@@ -314,7 +317,7 @@ final class StorePages {
             hasUnsavedWrites = false;
             return freeze();
         }
-        if (need == Need.DUE ? !isDue() : unsavedBytes == 0) {
+        if (need == Need.DUE ? !isDue() : unsavedBytes + restoredBytes == 0) {
             return null;
         }
         if (uncommittedBytes == 0) {
@@ -324,8 +327,9 @@ final class StorePages {
     }
 
     private Version capture(final Pin pin) {
-        final Version version = new Version(tables, pin, unsavedBytes);
+        final Version version = new Version(tables, pin, unsavedBytes + restoredBytes);
         unsavedBytes = 0;
+        restoredBytes = 0;
         savedNs = System.nanoTime();
         return version;
     }

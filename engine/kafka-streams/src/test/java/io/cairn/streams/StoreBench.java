@@ -3,6 +3,7 @@ package io.cairn.streams;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.StateStore;
 import org.apache.kafka.streams.processor.internals.ProcessorRecordContext;
@@ -11,6 +12,7 @@ import org.apache.kafka.test.MockRecordCollector;
 import org.apache.kafka.test.StreamsTestUtils;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 
@@ -47,6 +49,11 @@ final class StoreBench {
     /** A record of the input is processed from now on. */
     void input(final long offset) {
         context.setRecordContext(new ProcessorRecordContext(offset, offset, 0, "input", new RecordHeaders()));
+    }
+
+    /** Hands a store one batch of its changelog. */
+    void restore(final StateStore store, final List<KeyValue<byte[], byte[]>> batch) {
+        context.restore(store.name(), batch);
     }
 
     static void commit(final StateStore store, final long offset) {
