@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 
 /**
  * The snapshots of one store. The {@link SnapshotThread} writes them slice by slice; a thread that has to wait for one writes it itself, without a
@@ -34,6 +35,9 @@ final class StoreSnapshots {
     private static final long SMALL_STATE_BYTES = 1 << 20;
     private static final int SLICE_BYTES = 128 << 10;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(10);
+    /** A merge holds up to 4 MiB of buffers outside the cache. So many may be left unfinished; whoever begins a further one finishes it. */
+    private static final int OPEN_MERGES_MAX = 2;
+    private static final Set<StoreSnapshots> MERGING = ConcurrentHashMap.newKeySet();
 
     private final ReentrantLock lock = new ReentrantLock(true);
     private final SnapshotStore store;
@@ -125,6 +129,7 @@ final class StoreSnapshots {
             LOG.error("Snapshots of store {} have failed", pages.name(), pages.fail(fatal));
             return -1;
         } finally {
+            countMerge();
             lock.unlock();
         }
     }
@@ -140,6 +145,19 @@ final class StoreSnapshots {
     /** Any thread. */
     boolean isWriting() {
         return writer != null;
+    }
+
+    /** Whether this store has a merge that must be finished before its thread turns to another store. Any thread. */
+    boolean hasExcessMerge() {
+        return MERGING.size() > OPEN_MERGES_MAX && MERGING.contains(this);
+    }
+
+    private void countMerge() {
+        if (!isClosed && store.upkeep().isMerging()) {
+            MERGING.add(this);
+        } else {
+            MERGING.remove(this);
+        }
     }
 
     private boolean begin(final StorePages.Need need) {
@@ -175,26 +193,39 @@ final class StoreSnapshots {
 
     /** Returns when a snapshot has the state. Call it without the lock of the pages. */
     void save(final StorePages.Need need) {
-        save(need, () -> true);
+        withFiles(() -> {
+            finish();
+            if (begin(need)) {
+                finish();
+            }
+        });
     }
 
     /** Saves the current state unless the cache has room by the time it can begin. */
     void saveIfFull() {
-        save(StorePages.Need.CURRENT, SharedCache::isFull);
+        withFiles(() -> {
+            finish();
+            if (SharedCache.isFull() && begin(StorePages.Need.CURRENT)) {
+                finish();
+            }
+            for (countMerge(); hasExcessMerge(); countMerge()) {
+                store.doWork(System.nanoTime());
+            }
+        });
     }
 
-    private void save(final StorePages.Need need, final BooleanSupplier isStillNeeded) {
+    private void withFiles(final Runnable work) {
         // An interrupt would close the file that is being written.
         final boolean isInterrupted = Thread.interrupted();
         lock.lock();
         try {
-            finish();
-            if (!isClosed && isStillNeeded.getAsBoolean() && begin(need)) {
-                finish();
+            if (!isClosed) {
+                work.run();
             }
         } catch (final RuntimeException ex) {
             throw new ProcessorStateException("Store " + pages.name() + " cannot write a snapshot: " + ex.getMessage(), ex);
         } finally {
+            countMerge();
             lock.unlock();
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
@@ -222,6 +253,7 @@ final class StoreSnapshots {
                 store.setAsideDamaged(pages.arena());
             }
         } finally {
+            countMerge();
             lock.unlock();
             pages.free();
         }

@@ -35,6 +35,11 @@ final class JavaProcess implements AutoCloseable {
     }
 
     static JavaProcess start(final Path output, final List<String> classPath, final String heap, final String main, final String... arguments) {
+        return start(output, classPath, List.of("-Xmx" + heap), main, arguments);
+    }
+
+    static JavaProcess start(
+        final Path output, final List<String> classPath, final List<String> heapFlags, final String main, final String... arguments) {
         final List<String> command = new ArrayList<>();
         command.add(Paths.get(System.getProperty("java.home"), "bin", "java").toString());
         for (final String flag : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
@@ -42,7 +47,8 @@ final class JavaProcess implements AutoCloseable {
                 command.add(flag);
             }
         }
-        command.addAll(List.of("-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.net.preferIPv4Stack=true",
+        command.addAll(heapFlags);
+        command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.net.preferIPv4Stack=true",
             "-cp", String.join(File.pathSeparator, classPath), main));
         command.addAll(List.of(arguments));
         try {
