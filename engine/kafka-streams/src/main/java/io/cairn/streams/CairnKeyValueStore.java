@@ -97,7 +97,7 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
     @Override
     public final byte[] get(final Bytes key) {
         Objects.requireNonNull(key, "key cannot be null");
-        return pages().get(entries, key.get(), null);
+        return pages().get(entries, key.get(), false);
     }
 
     @Override
@@ -138,7 +138,7 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
 
     @Override
     public final long approximateNumEntries() {
-        return pages().size(entries, null);
+        return pages().size(entries, false);
     }
 
     @Override
@@ -151,10 +151,7 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
         @Override
         public byte[] get(final Bytes key) {
             Objects.requireNonNull(key, "key cannot be null");
-            final StorePages pages = pages();
-            synchronized (pages) {
-                return pages.get(entries, key.get(), pages.version(true));
-            }
+            return pages().get(entries, key.get(), true);
         }
 
         @Override
@@ -184,10 +181,7 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
 
         @Override
         public long approximateNumEntries() {
-            final StorePages pages = pages();
-            synchronized (pages) {
-                return pages.size(entries, pages.version(true));
-            }
+            return pages().size(entries, true);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.cairn.streams;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.kstream.Windowed;
@@ -13,21 +12,17 @@ import org.apache.kafka.streams.state.internals.WithRetentionPeriod;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
  * Values by key and session. Keys are stored as in the changelog: the key, the end, the beginning.
  */
-class CairnSessionStore extends PagedStore implements SessionStore<Bytes, byte[]> {
+class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, byte[]> {
     private static final SessionKeySchema SCHEMA = new SessionKeySchema();
 
-    private final TimeSegments segments;
-
     CairnSessionStore(final String name, final Layout layout, final long retentionMs) {
-        super(name, layout);
-        segments = new TimeSegments(this, retentionMs);
+        super(name, layout, retentionMs);
     }
 
     /** See {@link CairnWindowStore#create}. */
@@ -55,31 +50,6 @@ class CairnSessionStore extends PagedStore implements SessionStore<Bytes, byte[]
         HintedWithHeaders(final String name, final Layout layout, final long retentionMs) {
             super(name, layout, retentionMs);
         }
-    }
-
-    @Override
-    final void open(final StorePages opened) {
-        segments.open(opened);
-    }
-
-    @Override
-    final void migrate(final StorePages opened, final byte[] key, final byte[] value) {
-        segments.migrate(key, value);
-    }
-
-    @Override
-    final void beforeRestore(final Collection<ConsumerRecord<byte[], byte[]>> records) {
-        records.forEach(record -> segments.observe(record.key()));
-    }
-
-    @Override
-    final void restore(final StorePages opened, final ConsumerRecord<byte[], byte[]> record) {
-        segments.put(record.key(), record.value());
-    }
-
-    /** For {@link WithRetentionPeriod}. */
-    public final long retentionPeriod() {
-        return segments.retentionMs();
     }
 
     @Override

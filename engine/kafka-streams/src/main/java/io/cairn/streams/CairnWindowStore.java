@@ -1,6 +1,5 @@
 package io.cairn.streams;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KeyValue;
@@ -17,7 +16,6 @@ import org.apache.kafka.streams.state.internals.WithRetentionPeriod;
 
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -25,11 +23,10 @@ import java.util.function.Predicate;
 /**
  * Values by key and beginning of a window. Keys are stored as in the changelog: the key, the time, a number that tells duplicates apart.
  */
-class CairnWindowStore extends PagedStore implements WindowStore<Bytes, byte[]> {
+class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte[]> {
     private static final int SUFFIX_BYTES = Layout.Kind.WINDOWS.suffixBytes;
     private static final WindowKeySchema SCHEMA = new WindowKeySchema();
 
-    private final TimeSegments segments;
     private final long windowMs;
     private final boolean isKeepingDuplicates;
     private int sequence;
@@ -39,10 +36,9 @@ class CairnWindowStore extends PagedStore implements WindowStore<Bytes, byte[]> 
     }
 
     CairnWindowStore(final Parameters parameters) {
-        super(parameters.name, parameters.layout);
+        super(parameters.name, parameters.layout, parameters.retentionMs);
         windowMs = parameters.windowMs;
         isKeepingDuplicates = parameters.isKeepingDuplicates;
-        segments = new TimeSegments(this, parameters.retentionMs);
     }
 
     /**
@@ -93,31 +89,6 @@ class CairnWindowStore extends PagedStore implements WindowStore<Bytes, byte[]> 
         HintedWithHeaders(final Parameters parameters) {
             super(parameters);
         }
-    }
-
-    @Override
-    final void open(final StorePages opened) {
-        segments.open(opened);
-    }
-
-    @Override
-    final void migrate(final StorePages opened, final byte[] key, final byte[] value) {
-        segments.migrate(key, value);
-    }
-
-    @Override
-    final void beforeRestore(final Collection<ConsumerRecord<byte[], byte[]>> records) {
-        records.forEach(record -> segments.observe(record.key()));
-    }
-
-    @Override
-    final void restore(final StorePages opened, final ConsumerRecord<byte[], byte[]> record) {
-        segments.put(record.key(), record.value());
-    }
-
-    /** For {@link WithRetentionPeriod}. */
-    public final long retentionPeriod() {
-        return segments.retentionMs();
     }
 
     @Override

@@ -219,8 +219,13 @@ final class StorePages {
         }
     }
 
-    synchronized long size(final Table table, final Pin version) {
+    synchronized byte[] get(final Table table, final byte[] key, final boolean isCommitted) {
+        return get(table, key, version(isCommitted));
+    }
+
+    synchronized long size(final Table table, final boolean isCommitted) {
         checkReadable();
+        final Pin version = version(isCommitted);
         return version == null ? table.size() : tables.view(version).table(table.id()).size();
     }
 

@@ -141,7 +141,7 @@ final class TimeSegments {
 
     byte[] get(final byte[] key, final boolean isCommitted) {
         final Segment segment = time(key) < leastTime(Long.MIN_VALUE) ? null : segments.get(time(key) / layout.intervalMs());
-        return segment == null ? null : pages.get(segment.entries, layout.storedKey(key), pages.version(isCommitted));
+        return segment == null ? null : pages.get(segment.entries, layout.storedKey(key), isCommitted);
     }
 
     /** The earliest time from the given one on that has not expired. Kafka's windows in time order last a millisecond longer. */

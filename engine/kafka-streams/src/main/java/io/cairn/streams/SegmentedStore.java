@@ -1,0 +1,42 @@
+package io.cairn.streams;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+import java.util.Collection;
+
+/**
+ * What window and session stores have in common: their entries are in {@link TimeSegments}.
+ */
+abstract class SegmentedStore extends PagedStore {
+    final TimeSegments segments;
+
+    SegmentedStore(final String name, final Layout layout, final long retentionMs) {
+        super(name, layout);
+        segments = new TimeSegments(this, retentionMs);
+    }
+
+    @Override
+    final void open(final StorePages opened) {
+        segments.open(opened);
+    }
+
+    @Override
+    final void migrate(final StorePages opened, final byte[] key, final byte[] value) {
+        segments.migrate(key, value);
+    }
+
+    @Override
+    final void beforeRestore(final Collection<ConsumerRecord<byte[], byte[]>> records) {
+        records.forEach(record -> segments.observe(record.key()));
+    }
+
+    @Override
+    final void restore(final StorePages opened, final ConsumerRecord<byte[], byte[]> record) {
+        segments.put(record.key(), record.value());
+    }
+
+    /** For the subclasses that implement Kafka's {@code WithRetentionPeriod}. */
+    public final long retentionPeriod() {
+        return segments.retentionMs();
+    }
+}
