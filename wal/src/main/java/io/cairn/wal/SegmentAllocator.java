@@ -50,6 +50,8 @@ public final class SegmentAllocator implements Agent {
      */
     static final int FULL_CYCLES = 256;
     private static final int SLICE_LENGTH = IoBudget.SLICE_BYTES_MIN;
+    /** Under memory pressure a segment is evicted before it is used. Its pages are then read in runs of this length instead of one per fault. */
+    private static final int PREFETCH_LENGTH = 1 << 20;
     private static final int REST_SHARE = 3;
     private static final long REST_MAX_NS = 5_000_000L;
     private static final long REST_AHEAD_NS = 20_000_000L;
@@ -83,6 +85,7 @@ public final class SegmentAllocator implements Agent {
     private LogAppender appender;
     private Segment touched;
     private int touchedUntil;
+    private int prefetchedUntil;
     private long sliceStartNs;
     private long unsyncedBytes;
     /** Of the segment in preparation. */
@@ -515,6 +518,7 @@ public final class SegmentAllocator implements Agent {
             final Path temporary = dir.resolve(SegmentNames.temporary(id));
             storageIo.rename(path, temporary);
             for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
+                region.prefetch(at, 2 * SLICE_LENGTH);
                 region.buffer().setMemory(at, Math.min(SLICE_LENGTH, context.segmentBytes() - at), (byte)0);
                 endSlice(file, region);
             }
@@ -599,11 +603,15 @@ public final class SegmentAllocator implements Agent {
         if (segment != touched) {
             touched = segment;
             touchedUntil = page;
+            prefetchedUntil = page;
         }
         final int from = Math.max(touchedUntil, page);
         final int until = Math.min(segment.limit(), page + context.preTouchPages() * SegmentDescriptor.PAGE_LENGTH);
         if (from >= until) {
             return 0;
+        }
+        for (; prefetchedUntil < until + PREFETCH_LENGTH; prefetchedUntil += PREFETCH_LENGTH) {
+            segment.region().prefetch(prefetchedUntil, PREFETCH_LENGTH);
         }
         touchPages(segment.address(), from, until);
         touchedUntil = until;

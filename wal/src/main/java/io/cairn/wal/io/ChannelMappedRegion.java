@@ -67,8 +67,17 @@ final class ChannelMappedRegion implements MappedRegion {
 
     @Override
     public void advise(final Advice advice) {
-        final long from = PAGES.alignDown(buffer.addressOffset());
-        final long until = buffer.addressOffset() + buffer.capacity();
+        advise(advice, 0, buffer.capacity());
+    }
+
+    @Override
+    public void prefetch(final int offset, final int length) {
+        advise(Advice.WILL_NEED, offset, Math.min(length, buffer.capacity() - offset));
+    }
+
+    private void advise(final Advice advice, final int offset, final int length) {
+        final long from = PAGES.alignDown(buffer.addressOffset() + offset);
+        final long until = buffer.addressOffset() + offset + length;
         final long step = advice == Advice.WILL_NEED ? READ_AHEAD_LENGTH : until - from;
         for (long at = from; at < until; at += step) {
             PosixMemory.advise(at, Math.min(step, until - at), advice);

@@ -17,6 +17,7 @@ final class ChannelStorageFile implements StorageFile {
     private static final int PAGE_LENGTH = 4096;
 
     private final ReadAhead readAhead;
+    private final DirectWrites direct;
     private final Path path;
     private final FileChannel channel;
     private final boolean writable;
@@ -29,6 +30,7 @@ final class ChannelStorageFile implements StorageFile {
         this.channel = InterruptedChannels.keptOpen(channel);
         this.writable = writable;
         readAhead = new ReadAhead(channel);
+        direct = new DirectWrites(path);
     }
 
     @Override
@@ -148,6 +150,15 @@ final class ChannelStorageFile implements StorageFile {
         }
     }
 
+    @Override
+    public void writeUncached(final long position, final DirectBuffer src, final int offset, final int length) {
+        src.boundsCheck(offset, length);
+        final ByteBuffer view = writable && channel.isOpen() ? view(src, offset, length) : null;
+        if (view == null || !direct.tryWrite(position, view)) {
+            write(position, src, offset, length);
+        }
+    }
+
     /**
      * A byte buffer over the same bytes, the last one kept so that a steady writer allocates nothing; null for raw memory.
      */
@@ -222,8 +233,8 @@ final class ChannelStorageFile implements StorageFile {
 
     @Override
     public void close() {
-        try {
-            channel.close();
+        try (channel) {
+            direct.close();
         } catch (final IOException failure) {
             throw MappedStorageIo.failure(path, "the file cannot be closed", failure);
         } finally {

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class GradualRemoval implements AutoCloseable {
     private static final long PIECE_BYTES = 1 << 20;
+    private static final long HURRIED_PIECE_BYTES = 16 << 20;
     private static final long PIECE_NS = 3_000_000L;
     private static final long LOOK_NS = 100_000_000L;
     private static final int FILES_MAX = 128;
@@ -38,6 +39,7 @@ public final class GradualRemoval implements AutoCloseable {
     private long heldBytes;
     private long workedNs;
     private long pauseNs;
+    private boolean isHurried;
 
     /**
      * Nothing is held yet.
@@ -94,6 +96,8 @@ public final class GradualRemoval implements AutoCloseable {
             close();
             return 1;
         }
+        final long pieceBytes = isHurried ? HURRIED_PIECE_BYTES : PIECE_BYTES;
+        isHurried = false;
         final NamelessFile file = files.poll();
         final NamelessFile.Sharing sharing = file.sharing();
         workedNs = nowNs;
@@ -103,7 +107,7 @@ public final class GradualRemoval implements AutoCloseable {
             return 0;
         }
         heldBytes -= file.lengthBytes();
-        if (sharing == NamelessFile.Sharing.NOBODY && file.cut(PIECE_BYTES)) {
+        if (sharing == NamelessFile.Sharing.NOBODY && file.cut(pieceBytes)) {
             heldBytes += file.lengthBytes();
             files.addFirst(file);
         } else {
@@ -132,8 +136,9 @@ public final class GradualRemoval implements AutoCloseable {
         return work;
     }
 
-    /** Skips the pause before the next piece, for a caller that fills the disk faster than the pauses let it be freed. */
+    /** Skips the pause before the next piece and makes it larger, for a caller that fills the disk faster than it would be freed otherwise. */
     public void hurry() {
+        isHurried = !files.isEmpty();
         if (pauseNs != LOOK_NS) {
             pauseNs = 0;
         }

@@ -56,6 +56,15 @@ public interface MappedRegion extends AutoCloseable {
     }
 
     /**
+     * Starts to read the pages of a range that are not in memory, and does not wait for them. A hint.
+     *
+     * @param offset in bytes from the start of the region.
+     * @param length in bytes; what lies beyond the region is ignored.
+     */
+    default void prefetch(final int offset, final int length) {
+    }
+
+    /**
      * Unmaps. Closing twice is harmless.
      */
     @Override

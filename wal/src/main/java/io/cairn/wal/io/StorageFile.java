@@ -89,6 +89,19 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
+     * As {@link #write(long, DirectBuffer, int, int)}, but bypasses the system's page cache where the file system and the alignment allow it. The
+     * bytes are durable only after {@link #force}.
+     *
+     * @param position in the file, best a multiple of 4,096, like the length and the address of the bytes.
+     * @param src      the bytes.
+     * @param offset   in {@code src}.
+     * @param length   how many.
+     */
+    default void writeUncached(final long position, final DirectBuffer src, final int offset, final int length) {
+        write(position, src, offset, length);
+    }
+
+    /**
      * Makes the file's bytes durable, those stored through a mapping included, and the length (fdatasync). A failure is final: never retry.
      */
     void force();
