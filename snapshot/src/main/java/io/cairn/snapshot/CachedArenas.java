@@ -50,6 +50,11 @@ final class CachedArenas {
         }
     }
 
+    /** From its first snapshot on an arena may hold a file open, also if that snapshot fails. */
+    void onBegun(final PageArena written) {
+        find(written);
+    }
+
     /** The root of the snapshot is still pinned. If its index cannot be read back, the pages stay dirty and the next snapshot is a full one. */
     void onPublished(final PageArena written, final SnapshotManifest manifest) {
         detachLookalikes(manifest);

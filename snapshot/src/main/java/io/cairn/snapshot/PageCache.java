@@ -103,6 +103,16 @@ public final class PageCache {
         return arena.memory() instanceof CachedPages pages ? pages.dirtyBytes() : 0;
     }
 
+    /**
+     * The memory that copy-on-write costs one arena.
+     *
+     * @param arena of this cache.
+     * @return bytes of old page versions that are in memory for snapshots and views.
+     */
+    public long retiredBytes(final PageArena arena) {
+        return arena.memory() instanceof CachedPages pages ? pages.retiredPages() * pageSize : 0;
+    }
+
     /** @return true if dirty pages take more than a quarter of the cache. */
     public boolean needsSnapshot() {
         return dirtyBytes() > capacityBytes() / 4;

@@ -8,7 +8,9 @@ import io.cairn.snapshot.format.PageFileWriter;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageProvider;
 import io.cairn.snapshot.format.SnapshotBuffers;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -21,6 +23,8 @@ import java.util.List;
  * <p>Owner: the Snapshotter.
  */
 final class SnapshotBuild {
+    private static final long UNCACHED_BYTES_MIN = 32L << 20;
+
     private final SnapshotContext context;
     private final StorageIo io;
     private final SnapshotBuffers buffers;
@@ -36,7 +40,7 @@ final class SnapshotBuild {
         this.buffers = buffers;
         this.manifest = manifest;
         io = context.storageIo();
-        publication = new Publication(io, context.dir(), SnapshotNames.of(manifest.index, manifest.term, manifest.createdMs));
+        publication = new Publication(io, context.dir(), name());
     }
 
     /** Bytes that pages and their index take on disk. */
@@ -59,9 +63,32 @@ final class SnapshotBuild {
         publication.open();
         final PageHeader header = manifest.header();
         final Path dir = publication.directory();
-        pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes);
+        pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes, this::bypassesCache);
         pages.begin();
         machine = new MachineSink(context, dir, new MachineFileWriter(io, dir, header, buffers, context.syncIntervalBytes()));
+    }
+
+    /**
+     * The system's page cache costs a copy, an allocation and a release for each page. That is wasted on a state so large that the system would
+     * evict the pages before anybody reads them. A state that fits its own cache needs them only after a restart, so it saves that work in a hurry.
+     */
+    private boolean bypassesCache() {
+        final long liveBytes = (long)manifest.pages.livePages() * manifest.pages.pageSize();
+        return liveBytes > context.memoryBytes() / 2 ||
+            context.isHurried() && liveBytes < context.cacheBytes() && expectedBytes(manifest.pages) >= UNCACHED_BYTES_MIN;
+    }
+
+    String name() {
+        return SnapshotNames.of(manifest.index, manifest.term, manifest.createdMs);
+    }
+
+    PageFileWriter pages() {
+        return pages;
+    }
+
+    /** Opens the page file for reading, before the publication. */
+    StorageFile openPages() {
+        return io.open(publication.directory().resolve(PageFile.FILE_NAME), OpenMode.READ);
     }
 
     /** Writes the next pages; returns bytes, or −1 when all are written and forced. */

@@ -14,6 +14,8 @@ import java.util.function.LongUnaryOperator;
  */
 public final class SnapshotContext {
     private static final long HURRIED_SYNC_BYTES = 8L << 20;
+    /** Where no commit waits for an fsync on the same disk. */
+    private static final long HURRIED_SYNC_BYTES_ALONE = 32L << 20;
 
     private Path dir;
     private StorageIo storageIo;
@@ -40,6 +42,8 @@ public final class SnapshotContext {
     private LongUnaryOperator releasableLogBytes = index -> 0;
     private boolean isHurried;
     private long preloadBytes = 16L << 20;
+    private long memoryBytes = Long.MAX_VALUE;
+    private long cacheBytes;
     private LongSupplier durableIndex = () -> Long.MAX_VALUE;
 
     /** The defaults: two snapshots kept, chains of up to eight increments, merged at four, no rate limit. */
@@ -556,6 +560,27 @@ public final class SnapshotContext {
         return this;
     }
 
+    /**
+     * The sizes that decide whether page files are written past the system's page cache. By default they never are.
+     *
+     * @param totalBytes memory of the process or machine.
+     * @param stateBytes the part of it that the state's {@link PageCache} may take.
+     * @return this.
+     */
+    public SnapshotContext memory(final long totalBytes, final long stateBytes) {
+        memoryBytes = totalBytes;
+        cacheBytes = stateBytes;
+        return this;
+    }
+
+    long memoryBytes() {
+        return memoryBytes;
+    }
+
+    long cacheBytes() {
+        return cacheBytes;
+    }
+
     void budget(final IoBudget value) {
         budget = value;
     }
@@ -563,7 +588,7 @@ public final class SnapshotContext {
     /** How much is written between two fsyncs: {@link #forceBytes()}, less beside a log, more in a hurry. */
     long syncIntervalBytes() {
         if (isHurried) {
-            return Math.max(forceBytes, HURRIED_SYNC_BYTES);
+            return Math.max(forceBytes, budget == null ? HURRIED_SYNC_BYTES_ALONE : HURRIED_SYNC_BYTES);
         }
         return budget == null ? forceBytes : Math.min(forceBytes, budget.sliceBytes());
     }

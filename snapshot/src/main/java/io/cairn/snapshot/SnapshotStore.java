@@ -252,6 +252,7 @@ public final class SnapshotStore implements AutoCloseable {
         }
         try {
             upkeep.onSnapshotBegun(base != null && isInUse);
+            cached.onBegun(request.tables.arena());
             request.createdMs = shelf.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
             writer = new SnapshotWriter(context, buffers(), request, base, writerListener(request.index, request.tables.arena(), isInUse));
             return writer;

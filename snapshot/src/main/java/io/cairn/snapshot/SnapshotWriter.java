@@ -6,6 +6,7 @@ import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.RootPages;
 import io.cairn.snapshot.SnapshotManifest.PageImage;
+import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageProvider;
@@ -60,6 +61,8 @@ public final class SnapshotWriter {
     private RootPages pages;
     private int nextPageId;
     private SnapshotBuild build;
+    /** Null where the arena has no cache. */
+    private RetiredPageRelease retired;
     private PageArena arena;
     private boolean machineWritten;
     private boolean machineClosed;
@@ -198,11 +201,15 @@ public final class SnapshotWriter {
                     build = new SnapshotBuild(context, buffers, describe());
                     build.open();
                     build.machine().cancelledBy(() -> cancelRequested);
+                    retired = arena.memory() instanceof CachedPages cached ? new RetiredPageRelease(cached, build) : null;
                     state = State.PAGES;
                 }
                 return 1;
             case PAGES:
                 final int written = build.pagesSlice(provider);
+                if (retired != null) {
+                    retired.doWork();
+                }
                 if (written < 0) {
                     // A cache takes the stored pages for clean at the publication, so they must not change until then.
                     if (!arena.memory().evicts()) {

@@ -270,6 +270,76 @@ class PageCacheTest {
     }
 
     @Test
+    void shouldFreeOldPageVersionsAsSoonAsTheSnapshotHasSyncedThem() {
+        final PageCache roomy = new PageCache(64 << 20, PAGE_SIZE);
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(roomy)) {
+            state.change(new SplittableRandom(1), 8_000, 2 * KEYS);
+            final long digest = state.digest();
+            final SnapshotWriter writer = store.begin(state.request(1));
+            try (Pin view = state.tables().pinNewest()) {
+                state.change(new SplittableRandom(2), 8_000, 2 * KEYS);
+                final long retiredBytes = roomy.retiredBytes(state.tables().arena());
+                while (writer.bytesWritten() == 0 || writer.bytesWritten() < writer.bytesExpected() * 2 / 3) {
+                    writer.doWork(0);
+                }
+                assertTrue(roomy.retiredBytes(state.tables().arena()) < retiredBytes / 2, "of " + retiredBytes);
+                writer.cancel();
+                assertEquals(digest, StateDigest.of(state.tables().view(view), 0, true));
+                assertTrue(roomy.missCount() > 0);
+            }
+            state.tables().freeze();
+            state.tables().arena().reclaimAll();
+            store.doWork(TimeUnit.SECONDS.toNanos(10));
+            assertEquals(0, roomy.retiredBytes(state.tables().arena()));
+            assertEquals(0, io.openHandles());
+        }
+    }
+
+    @Test
+    void shouldNotMovePagesOfAnUnpublishedSnapshotToTheMergeOfItsBase() {
+        final PageCache roomy = new PageCache(64 << 20, PAGE_SIZE);
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(roomy)) {
+            for (int index = 1; index <= 2; index++) {
+                state.change(new SplittableRandom(index), 4_000, KEYS);
+                take(store, state, index, true);
+                state.tables().forgetNewest();
+            }
+            store.upkeep().compact(2);
+            store.removeExpendable();
+            assertTrue(store.upkeep().isMerging());
+            state.change(new SplittableRandom(3), 4_000, KEYS);
+            final long digest = state.digest();
+            final SnapshotWriter writer = store.begin(state.request(3).incremental(true));
+            try (Pin view = state.tables().pinNewest()) {
+                state.change(new SplittableRandom(4), 4_000, KEYS);
+                while (writer.state() != SnapshotWriter.State.PUBLISHING) {
+                    writer.doWork(0);
+                }
+                settle(store);
+                store.doWork(0);
+                assertEquals(1, store.mergedCount());
+                assertEquals(digest, StateDigest.of(state.tables().view(view), 0, true));
+                assertTrue(roomy.missCount() > 0);
+                assertEquals(SnapshotWriter.State.PUBLISHED, StoreFixture.drive(writer));
+            }
+        }
+    }
+
+    @Test
+    void shouldWriteAStateThatIsLargeForItsMemoryPastTheSystemsCache(@TempDir final Path dir) {
+        final SnapshotContext context = context(io).storageIo(new MappedStorageIo()).dir(dir).memory(0, 0).conclude();
+        try (SnapshotStore store = new SnapshotStore(context); TestState model = new TestState(); TestState state = blank(cache)) {
+            for (int index = 1; index <= 2; index++) {
+                model.change(new SplittableRandom(index), 3_000, KEYS);
+                state.change(new SplittableRandom(index), 3_000, KEYS);
+                assertEquals(List.of(), store.verify(take(store, state, index, true)));
+            }
+            assertEquals(model.digest(), state.digest());
+            assertTrue(cache.missCount() > 0);
+        }
+    }
+
+    @Test
     @Tag("full")
     void shouldGiveEveryThreadItsVersionWhileFramesAreReused(@TempDir final Path dir) throws Exception {
         record Version(Pin pin, long digest) {

@@ -149,7 +149,9 @@ final class LargeStateTest {
     }
 
     private Path damageAllPages(final SnapshotManifest manifest) throws IOException {
-        final Path file = dir.resolve("snapshots").resolve(manifest.name()).resolve("pages.dat");
+        // A tick that was logged during a slow compaction leaves an incremental snapshot without pages on top.
+        final String name = manifest.base().isPresent() ? manifest.base().get().name() : manifest.name();
+        final Path file = dir.resolve("snapshots").resolve(name).resolve("pages.dat");
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             for (long at = 4096 + 100; at < bytes.length(); at += 4096) {
                 bytes.seek(at);

@@ -350,7 +350,7 @@ public final class BTree {
 
     /** @return true when the path may no longer lead to the leaf. */
     private boolean mergeIfSparse(final long leaf) {
-        final boolean isSparse = path.leafDepth > 0 && shape.isSparse(leaf);
+        final boolean isSparse = path.leafDepth > 0 && shape.isWorthMergingAfterOverwrite(leaf);
         if (isSparse) {
             shape.shrink();
         }

@@ -39,8 +39,9 @@ final class LeafHints {
         hints = new short[BitUtil.findNextPositivePowerOfTwo(extents)][];
     }
 
-    void addExtent(final int extent) {
-        if (extent < hints.length) {
+    /** @param isLazy true to share the hints of the first extent until one is set, which keeps the restore of a large state short. */
+    void addExtent(final int extent, final boolean isLazy) {
+        if (extent == 0 || extent < hints.length && !isLazy) {
             hints[extent] = new short[extentMask + 1 << BUCKETS_SHIFT];
         }
         if (extent == 0) {
@@ -59,7 +60,7 @@ final class LeafHints {
     }
 
     void set(final int pageId, final long hash, final int hint) {
-        extent(pageId)[index(pageId, hash)] = (short)hint;
+        ownExtent(pageId)[index(pageId, hash)] = (short)hint;
     }
 
     /** @return what to remember of a key that was found. */
@@ -72,7 +73,7 @@ final class LeafHints {
     /** The page begins as a copy of another: what is known of that one holds for it. */
     void copy(final int fromPageId, final int toPageId) {
         System.arraycopy(
-            extent(fromPageId), index(fromPageId, 0L), extent(toPageId), index(toPageId, 0L), BUCKETS);
+            extent(fromPageId), index(fromPageId, 0L), ownExtent(toPageId), index(toPageId, 0L), BUCKETS);
     }
 
     static boolean matches(final int hint, final long hash) {
@@ -94,6 +95,14 @@ final class LeafHints {
 
     private short[] extent(final int pageId) {
         return hints[pageId >>> extentShift & hints.length - 1];
+    }
+
+    private short[] ownExtent(final int pageId) {
+        final int extent = pageId >>> extentShift & hints.length - 1;
+        if (hints[extent] == hints[0] && extent != 0) {
+            hints[extent] = new short[hints[0].length];
+        }
+        return hints[extent];
     }
 
     private int index(final int pageId, final long hash) {

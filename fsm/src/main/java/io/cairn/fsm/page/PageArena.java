@@ -230,7 +230,7 @@ public final class PageArena implements AutoCloseable {
             throw new PageStateException("the image has " + imagePageCount + " pages, the arena takes " + pagesMax + ": raise state.memory.max");
         }
         while (backedPages < imagePageCount) {
-            if (!addExtent()) {
+            if (!addExtent(evicts)) {
                 throw new PageStateException("no memory for an image of " + imagePageCount + " pages of " + pageSize +
                     " bytes: give the machine, or its container, more");
             }
@@ -462,7 +462,7 @@ public final class PageArena implements AutoCloseable {
         if (reclaimer.count() != 0) {
             reclaimSome();
         }
-        if (freeHead == NULL_PAGE && pageCount == backedPages && !addExtent()) {
+        if (freeHead == NULL_PAGE && pageCount == backedPages && !addExtent(false)) {
             while (freeHead == NULL_PAGE && dropStep()) {
                 continue;
             }
@@ -514,7 +514,7 @@ public final class PageArena implements AutoCloseable {
         freePages++;
     }
 
-    private boolean addExtent() {
+    private boolean addExtent(final boolean isOnDisk) {
         if (backedPages >= pagesCeiling) {
             return false;
         }
@@ -525,7 +525,7 @@ public final class PageArena implements AutoCloseable {
             return false;
         }
         lists.addExtent(extent);
-        hints.addExtent(extent);
+        hints.addExtent(extent, isOnDisk);
         backedPages = (int)Math.min(pagesMax, (long)backedPages + extentMask + 1);
         return true;
     }

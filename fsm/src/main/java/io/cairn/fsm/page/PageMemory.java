@@ -18,6 +18,11 @@ public interface PageMemory extends AutoCloseable {
     /** @return about the most pages that are in memory at once. */
     int residentPagesMax();
 
+    /** @return true if there may be more pages than fit into memory, so that misses are to be expected. Any thread. */
+    default boolean exceedsCache() {
+        return false;
+    }
+
     /**
      * Makes the next extent of page ids usable.
      *

@@ -11,6 +11,9 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_LEAF;
  * it belongs to.
  */
 final class TreeShape {
+    /** A sibling is read from the disk for a shift only where entries are so large that splits alone would waste too much. */
+    private static final int SHIFT_READ_ENTRIES_MAX = 3;
+
     private final PageArena arena;
     private final PageEditor editor;
     private final TreePath path;
@@ -99,6 +102,12 @@ final class TreeShape {
         return SlottedPage.usedLength(page, arena.pageSize()) < sparseLength || !SlottedPage.isLeaf(page) && SlottedPage.count(page) == 1;
     }
 
+    /** Values grow again as often as they shrink. Where siblings have to be read from the disk, the leaf must be twice as sparse. */
+    boolean isWorthMergingAfterOverwrite(final long leaf) {
+        final int usedLength = SlottedPage.usedLength(leaf, arena.pageSize());
+        return usedLength < sparseLength && (usedLength < sparseLength / 2 || !arena.memory().exceedsCache());
+    }
+
     /**
      * Before a slot of a branch is removed: make the leaf that takes over its range of keys one of the current epoch.
      * <p>
@@ -135,7 +144,8 @@ final class TreeShape {
         final long parent = path.pages[depth];
         final long leaf = path.pages[path.leafDepth];
         final int siblingIndex = path.indexes[depth] + (isLeftward ? -1 : 1);
-        if (siblingIndex < 0 || siblingIndex == SlottedPage.count(parent)) {
+        if (siblingIndex < 0 || siblingIndex == SlottedPage.count(parent) ||
+            SlottedPage.count(leaf) > SHIFT_READ_ENTRIES_MAX && arena.addressIfCached(SlottedPage.child(parent, siblingIndex)) == 0) {
             return false;
         }
         final int moves = shift.plan(leaf, arena.address(SlottedPage.child(parent, siblingIndex)), isLeftward, index, key, value.inlineLength);

@@ -81,8 +81,8 @@ class LeafHintsTest {
     @Test
     void shouldShareHintsAmongPagesBeyondTheBound() {
         final LeafHints shared = new LeafHints(3, 19, 10);
-        shared.addExtent(0);
-        shared.addExtent(1);
+        shared.addExtent(0, false);
+        shared.addExtent(1, false);
         shared.set(5, 0x1234_5678_9ABC_DEF0L, shared.hint(0x1234_5678_9ABC_DEF0L, 3, 512));
         final int hint = shared.get((1 << 19) + 5, 0x1234_5678_9ABC_DEF0L);
         assertEquals(3, LeafHints.slot(hint));

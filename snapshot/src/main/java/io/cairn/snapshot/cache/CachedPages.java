@@ -2,14 +2,20 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
+import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.snapshot.format.Checksums;
+import org.agrona.LangUtil;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
 
+import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 
 /**
  * The page table of one arena: for each page id its frame, or that it is on disk. Every change of an entry is one compare-and-set.
@@ -18,6 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *                                                 DIRTY     live, and in no snapshot
  *                                                 RETAINED  retired, in no snapshot, and still readable through a frozen root
  *                                                 IDLE      free; the frame waits for the next use of the id, and may be evicted
+ *                        | retired                only frozen roots can read it
  *   absent       negative: sequence | VOID        on disk, or without content
  * </pre>
  * A thread that misses reads the page itself and installs it only if the entry is still the one it saw. Absent entries never repeat, so the bytes of
@@ -37,11 +44,13 @@ public final class CachedPages implements PageMemory {
     private static final long RETAINED = 4;
     private static final long IDLE = 6;
     private static final long STATE = 6;
-    private static final long ADDRESS = ~7L;
+    private static final long RETIRED = 8;
+    private static final long ADDRESS = ~15L;
     private static final long VOID = 2;
     private static final int WARM_PAGES = 128;
     private static final int WARM_STEPS = 16_384;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
+    private static final MethodHandle LOAD = findLoad();
 
     /** The guard of a batch, and the cells of {@link #batch}, which lie away from what other threads read. */
     private static final int BATCH_GUARD = -1;
@@ -50,6 +59,7 @@ public final class CachedPages implements PageMemory {
     private static final int HELD = 18;
     private static final int COUNT = 19;
 
+    private final MethodHandle loader = LOAD;
     private final FramePool pool;
     private final PageLocations locations;
     private final long zeroFrame;
@@ -57,6 +67,7 @@ public final class CachedPages implements PageMemory {
     private final AtomicLong sequence = new AtomicLong();
     private final AtomicLong dirty = new AtomicLong();
     private final AtomicLong retained = new AtomicLong();
+    private final AtomicLong retired = new AtomicLong();
     private volatile long[][] table = new long[1][];
     private volatile int pageCount;
     private volatile boolean closed;
@@ -85,6 +96,11 @@ public final class CachedPages implements PageMemory {
         return retained.get() * pool.pageSize;
     }
 
+    /** Frames of old page versions, whether a snapshot holds them or not. */
+    public long retiredPages() {
+        return retired.get();
+    }
+
     public boolean isClosed() {
         return closed;
     }
@@ -102,6 +118,11 @@ public final class CachedPages implements PageMemory {
     @Override
     public int residentPagesMax() {
         return (int)Math.min(Integer.MAX_VALUE, pool.capacityBytes() / pool.pageSize);
+    }
+
+    @Override
+    public boolean exceedsCache() {
+        return pageCount > pool.capacityFrames();
     }
 
     @Override
@@ -131,11 +152,29 @@ public final class CachedPages implements PageMemory {
             if ((entry & VOID) != 0) {
                 return zeroFrame;
             }
-            pool.misses.increment();
-            final long frame = load(pageId, entry);
+            final long frame = miss(pageId, entry);
             if (frame != 0) {
                 return frame;
             }
+        }
+    }
+
+    /** The JIT compiler cannot see through a handle in an instance field. It would otherwise inline the JDK's file I/O wherever a page is used. */
+    private long miss(final int pageId, final long entry) {
+        pool.misses.increment();
+        try {
+            return (long)loader.invokeExact(this, pageId, entry);
+        } catch (final Throwable ex) {
+            LangUtil.rethrowUnchecked(ex);
+            return 0;
+        }
+    }
+
+    private static MethodHandle findLoad() {
+        try {
+            return MethodHandles.lookup().findVirtual(CachedPages.class, "load", MethodType.methodType(long.class, int.class, long.class));
+        } catch (final ReflectiveOperationException ex) {
+            throw new ExceptionInInitializerError(ex);
         }
     }
 
@@ -214,7 +253,7 @@ public final class CachedPages implements PageMemory {
     @Override
     public void retire(final int pageId) {
         long entry = entry(pageId);
-        while (entry > 0 && !changeState(pageId, entry, (entry & STATE) == DIRTY ? RETAINED : CLEAN)) {
+        while (entry > 0 && !changeState(pageId, entry, RETIRED | ((entry & STATE) == DIRTY ? RETAINED : CLEAN))) {
             entry = entry(pageId);
         }
     }
@@ -294,7 +333,10 @@ public final class CachedPages implements PageMemory {
 
     /** The live pages of a chain are the content of this blank arena. Store's thread. */
     public void onRestored(final SnapshotChain chain) {
-        locations.attach(chain, false, pageId -> replace(pageId, entry(pageId), absent(0)));
+        // No other thread knows the arena yet.
+        final long[][] extents = table;
+        final long onDisk = absent(0);
+        locations.attach(chain, false, pageId -> extents[pageId >>> EXTENT_SHIFT][pageId & EXTENT_MASK] = onDisk);
         nextToWarm = 0;
     }
 
@@ -310,6 +352,30 @@ public final class CachedPages implements PageMemory {
     public void onPublished(final SnapshotChain chain) {
         locations.attach(chain, false, this::markClean);
         forgetUnneeded();
+    }
+
+    /** A page of a root that is still pinned is in the fsynced part of its snapshot. If it is retired, it can be evicted now. Store's thread. */
+    public void onSynced(final int pageId, final UnpublishedFile file, final int slot) {
+        final long entry = entry(pageId);
+        if (entry > 0 && (entry & STATE) == RETAINED) {
+            locations.placeUnpublished(pageId, file, slot, Checksums.of(entry & ADDRESS, pool.pageSize));
+            markClean(pageId);
+        }
+    }
+
+    /** Evicts the chosen ones of the retired pages that a file holds, although the cache may have room. Store's thread. */
+    public void evictRetired(final IntPredicate isChosen) {
+        for (int extent = 0; extent < pageCount >>> EXTENT_SHIFT; extent++) {
+            final int first = extent << EXTENT_SHIFT;
+            pool.unmap(unmapped -> {
+                for (int pageId = first; pageId < first + EXTENT_PAGES; pageId++) {
+                    final long entry = entry(pageId);
+                    if (entry > 0 && (entry & (STATE | RETIRED)) == (CLEAN | RETIRED) && isChosen.test(pageId) && replace(pageId, entry, absent(0))) {
+                        onUnmapped(entry, unmapped);
+                    }
+                }
+            });
+        }
     }
 
     /** Another chain holds the same version of the state as the one that was attached last. Store's thread. */
@@ -329,7 +395,7 @@ public final class CachedPages implements PageMemory {
 
     private void markClean(final int pageId) {
         long entry = entry(pageId);
-        while (entry > 0 && (entry & STATE) != CLEAN && !changeState(pageId, entry, CLEAN | entry & REFERENCED)) {
+        while (entry > 0 && (entry & STATE) != CLEAN && !changeState(pageId, entry, CLEAN | entry & (REFERENCED | RETIRED))) {
             entry = entry(pageId);
         }
     }
@@ -372,23 +438,27 @@ public final class CachedPages implements PageMemory {
         if (state == CLEAN && (entry & REFERENCED) != 0) {
             replace(pageId, entry, entry & ~REFERENCED);
         } else if (replace(pageId, entry, absent(state == IDLE ? VOID : 0))) {
-            count(state, -1);
-            unmapped.addLong(entry & ADDRESS);
+            onUnmapped(entry, unmapped);
         }
+    }
+
+    private void onUnmapped(final long entry, final LongArrayList unmapped) {
+        count(entry & STATE, -1);
+        if ((entry & RETIRED) != 0) {
+            retired.getAndDecrement();
+        }
+        unmapped.addLong(entry & ADDRESS);
     }
 
     /** Under the pool's lock. */
     void unmapAll(final LongArrayList unmapped) {
-        final int before = unmapped.size();
         final long gone = absent(VOID);
         for (int pageId = 0; pageId < pageCount; pageId++) {
             final long entry = (long)ENTRY.getAndSet(table[pageId >>> EXTENT_SHIFT], pageId & EXTENT_MASK, gone);
             if (entry > 0) {
-                count(entry & STATE, -1);
-                unmapped.addLong(entry & ADDRESS);
+                onUnmapped(entry, unmapped);
             }
         }
-        pool.onUnmapped(unmapped.size() - before);
     }
 
     private boolean changeState(final int pageId, final long entry, final long flags) {
@@ -398,6 +468,9 @@ public final class CachedPages implements PageMemory {
         if ((entry & STATE) != (flags & STATE)) {
             count(entry & STATE, -1);
             count(flags & STATE, 1);
+        }
+        if (((entry ^ flags) & RETIRED) != 0) {
+            retired.getAndAdd((flags & RETIRED) != 0 ? 1 : -1);
         }
         return true;
     }

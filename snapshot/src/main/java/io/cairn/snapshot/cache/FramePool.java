@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 
 /**
  * The frames of a cache, each the memory of one page, shared by any number of arenas.
@@ -76,6 +77,10 @@ public final class FramePool {
         return capacity * pageSize;
     }
 
+    long capacityFrames() {
+        return capacity;
+    }
+
     /** Memory taken from the system. */
     public synchronized long residentBytes() {
         return resident * pageSize;
@@ -120,10 +125,9 @@ public final class FramePool {
 
     /** Takes all frames of an arena that closes. The last one returns all memory to the system at once. */
     synchronized void unregister(final CachedPages member) {
-        member.unmapAll(unmapped);
+        unmap(member::unmapAll);
         members.remove(member);
         handPage = 0;
-        advance();
         if (members.isEmpty()) {
             memory.clear();
             resident -= free.size();
@@ -132,9 +136,12 @@ public final class FramePool {
         }
     }
 
-    /** Under the lock, by a member that has added frames to the list it was given. */
-    void onUnmapped(final int frames) {
-        mapped -= frames;
+    /** Lets a member remove frames from its table, under the lock. It adds them to the list that it is given. */
+    synchronized void unmap(final Consumer<LongArrayList> removal) {
+        final int before = unmapped.size();
+        removal.accept(unmapped);
+        mapped -= unmapped.size() - before;
+        advance();
     }
 
     /** @return a frame with any content, counted as mapped. */

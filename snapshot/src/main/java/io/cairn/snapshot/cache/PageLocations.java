@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 
 import static io.cairn.snapshot.cache.CachedPages.EXTENT_MASK;
 import static io.cairn.snapshot.cache.CachedPages.EXTENT_PAGES;
@@ -36,7 +37,8 @@ public final class PageLocations {
     private static final int ATTEMPTS = 2;
     /** A read that takes longer came from the device. Only then is a prefetch worth its system call. */
     private static final long DEVICE_READ_NS = TimeUnit.MICROSECONDS.toNanos(25);
-    private static final int PREFETCHES_PER_DEVICE_READ = 256;
+    /** Many, because prefetches that work leave no slow read to renew them. */
+    private static final int PREFETCHES_PER_DEVICE_READ = 1 << 16;
     /** Holds a JDK type only: a class of Cairn's in an application's thread would keep its class loader alive. */
     private static final ThreadLocal<ByteBuffer> BUFFER = new ThreadLocal<>();
 
@@ -53,10 +55,23 @@ public final class PageLocations {
         private final String snapshot;
         private final StorageFile file;
         private int pages;
+        private boolean isUnpublished;
 
         OpenFile(final String snapshot, final StorageFile file) {
             this.snapshot = snapshot;
             this.file = file;
+        }
+    }
+
+    /** The page file of a snapshot that is still being written. It is opened when the first page is placed in it. */
+    public static final class UnpublishedFile {
+        private final String snapshot;
+        private final Supplier<StorageFile> opener;
+        private OpenFile open;
+
+        public UnpublishedFile(final String snapshot, final Supplier<StorageFile> opener) {
+            this.snapshot = snapshot;
+            this.opener = opener;
         }
     }
 
@@ -96,7 +111,7 @@ public final class PageLocations {
     /**
      * Takes the pages that a chain assigns to its elements.
      *
-     * @param isMove true to leave out pages that have no location: they have changed since.
+     * @param isMove true to leave out pages that have no location, or one in an unpublished file: they have changed since.
      * @param placed told of each page once it can be read.
      */
     synchronized void attach(final SnapshotChain chain, final boolean isMove, final IntConsumer placed) {
@@ -105,19 +120,34 @@ public final class PageLocations {
             final OpenFile file = new OpenFile(element.findings().snapshot(), element.openPages());
             files.add(file);
             element.forEachAssigned((pageId, slot, checksum) -> {
-                final Extent extent = extentFor(pageId);
-                final OpenFile before = extent.files[pageId & EXTENT_MASK];
-                if (before != null) {
-                    before.pages--;
-                }
-                if (before != null || !isMove) {
-                    file.pages++;
-                    extent.places[pageId & EXTENT_MASK] = (long)checksum << Integer.SIZE | slot;
-                    extent.files[pageId & EXTENT_MASK] = file;
+                final OpenFile before = isMove ? fileOf(pageId) : null;
+                if (!isMove || before != null && !before.isUnpublished) {
+                    place(pageId, file, slot, checksum);
                     placed.accept(pageId);
                 }
             });
         }
+    }
+
+    /** A page of a pinned root can be read from the fsynced part of its snapshot, even if that is never published. */
+    synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final int slot, final int checksum) {
+        if (file.open == null) {
+            file.open = new OpenFile(file.snapshot, file.opener.get());
+            file.open.isUnpublished = true;
+            files.add(file.open);
+        }
+        place(pageId, file.open, slot, checksum);
+    }
+
+    private void place(final int pageId, final OpenFile file, final int slot, final int checksum) {
+        final Extent extent = extentFor(pageId);
+        final OpenFile before = extent.files[pageId & EXTENT_MASK];
+        if (before != null) {
+            before.pages--;
+        }
+        file.pages++;
+        extent.places[pageId & EXTENT_MASK] = (long)checksum << Integer.SIZE | slot;
+        extent.files[pageId & EXTENT_MASK] = file;
     }
 
     /** Forgets the locations of all other pages, and closes the files that have none left. */

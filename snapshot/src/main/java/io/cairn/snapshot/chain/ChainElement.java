@@ -93,13 +93,7 @@ public final class ChainElement implements AutoCloseable {
     /** Takes every remaining page that is stored here, and removes it from what remains. */
     void assign(final PageBitmap remaining) {
         assigned.reset(header.pageCount());
-        final PageBitmap stored = index.stored();
-        for (int page = stored.next(0); page < stored.pageCount(); page = stored.next(page + 1)) {
-            if (remaining.contains(page)) {
-                assigned.add(page);
-                remaining.remove(page);
-            }
-        }
+        assigned.takeFrom(remaining, index.stored());
     }
 
     /** Told where a page is. */

@@ -2,22 +2,35 @@ package io.cairn.snapshot.format;
 
 import io.cairn.wal.io.MemoryChecksum;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
-import java.nio.ByteBuffer;
 import java.util.HexFormat;
-
-import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
  * CRC32C of blocks outside the heap, and the fold that makes one checksum of a file from those of its blocks:
  * {@code c(0) = 0, c(k+1) = CRC32C(LE32 c(k), LE32 block(k))}. So every file can be checked block by block, in any order by as many threads as
  * like, and one number in the manifest still stands for all of it.
  *
- * <p>Owner: one thread per instance (the fold's scratch); {@link #of} may be called from any.
+ * <p>Any thread.
  */
 public final class Checksums {
-    private final UnsafeBuffer scratch = new UnsafeBuffer(ByteBuffer.allocateDirect(8));
+    private static final int POLYNOMIAL = 0x82F6_3B78;
+    /** Slicing-by-8: row n is the CRC of a byte followed by n zeros. A start folds once per page, before the JDK's CRC32C is compiled. */
+    private static final int[] TABLE = newTable();
+
+    private static int[] newTable() {
+        final int[] table = new int[Long.BYTES * 256];
+        for (int value = 0; value < 256; value++) {
+            int crc = value;
+            for (int bit = 0; bit < Byte.SIZE; bit++) {
+                crc = crc >>> 1 ^ POLYNOMIAL & -(crc & 1);
+            }
+            table[value] = crc;
+        }
+        for (int i = 256; i < table.length; i++) {
+            table[i] = table[i - 256] >>> 8 ^ table[table[i - 256] & 0xFF];
+        }
+        return table;
+    }
 
     /** CRC32C of memory outside the heap. */
     public static int of(final long address, final int length) {
@@ -36,8 +49,13 @@ public final class Checksums {
 
     /** The file's checksum after one more block. */
     public int fold(final int fileChecksum, final int blockChecksum) {
-        scratch.putInt(0, fileChecksum, LITTLE_ENDIAN);
-        scratch.putInt(4, blockChecksum, LITTLE_ENDIAN);
-        return of(scratch, 0, 8);
+        return ~(slice(4, ~fileChecksum) ^ slice(0, blockChecksum));
+    }
+
+    /** The share in a CRC of four bytes that so many others follow. */
+    private static int slice(final int following, final int word) {
+        final int row = following << 8;
+        return TABLE[row + 768 + (word & 0xFF)] ^ TABLE[row + 512 + (word >>> 8 & 0xFF)] ^ TABLE[row + 256 + (word >>> 16 & 0xFF)] ^
+            TABLE[row + (word >>> 24)];
     }
 }

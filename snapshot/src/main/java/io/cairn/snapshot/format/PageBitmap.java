@@ -114,6 +114,15 @@ public final class PageBitmap {
         return true;
     }
 
+    /** Moves those members of {@code source} to this set that are also in {@code filter}, which has the same bound as this set. */
+    public void takeFrom(final PageBitmap source, final PageBitmap filter) {
+        for (int i = 0, count = wordCount(Math.min(pageCount, source.pageCount)); i < count; i++) {
+            final long taken = source.words[i] & filter.words[i];
+            source.word(i, source.words[i] & ~taken);
+            word(i, words[i] | taken);
+        }
+    }
+
     /** A set of the same pages. */
     public PageBitmap copy() {
         final PageBitmap copy = new PageBitmap();

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
@@ -7,6 +8,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -19,22 +21,37 @@ public final class PageFileWriter implements AutoCloseable {
     /** A gap is written as zeros up to this length and skipped from it on: one large write is cheaper than two with a seek between. */
     private static final int GAP_BYTES_MAX = 32 << 10;
 
+    /** A write that bypasses the system's cache waits for the device, so it has to be large. */
+    private static final int UNCACHED_SLICE_BYTES = 4 << 20;
+
     private final SnapshotBuffers buffers;
+    private final BooleanSupplier bypassesCache;
     private final PageHeader header;
     private final PageBitmap stored;
     private final LongSupplier forceBytes;
     private final StorageFile pages;
     private final StorageFile index;
     private final CheckedBlocksWriter indexWriter;
+    private UnsafeBuffer uncachedSlice;
     private int checksum;
     private int nextPage;
     private int nextSlot;
     private long unforcedBytes;
     private long endPosition;
+    private int syncedPages;
+    private int syncedEndPage;
 
-    /** Makes both files; the page sets must be in the buffers. */
+    /** Told where a page is in the file. */
+    @FunctionalInterface
+    public interface SlotConsumer {
+        void onPage(int pageId, int slot);
+    }
+
+    /** Makes both files; the page sets must be in the buffers. Before each slice it asks whether to bypass the system's page cache. */
     public PageFileWriter(
-        final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final LongSupplier forceBytes) {
+        final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final LongSupplier forceBytes,
+        final BooleanSupplier bypassesCache) {
+        this.bypassesCache = bypassesCache;
         this.buffers = buffers;
         this.forceBytes = forceBytes;
         this.header = header;
@@ -65,9 +82,13 @@ public final class PageFileWriter implements AutoCloseable {
 
     /** Writes the next pages, at most a buffer of them; returns bytes written. */
     public int writeSlice(final PageProvider provider) {
-        final UnsafeBuffer slice = buffers.slice();
+        final boolean isUncached = bypassesCache.getAsBoolean();
+        if (isUncached && uncachedSlice == null) {
+            uncachedSlice = new UnsafeBuffer(NativeMemory.allocate(UNCACHED_SLICE_BYTES));
+        }
+        final UnsafeBuffer slice = isUncached ? uncachedSlice : buffers.slice();
         final int pageSize = header.pageSize();
-        final int slots = slice.capacity() / pageSize;
+        final int slots = (int)(isUncached ? Math.min(slice.capacity(), forceBytes.getAsLong()) : slice.capacity()) / pageSize;
         final int gapMax = Math.max(1, GAP_BYTES_MAX / pageSize);
         final boolean dense = header.isDense();
         final int firstSlot = dense ? nextSlot : nextPage;
@@ -87,15 +108,47 @@ public final class PageFileWriter implements AutoCloseable {
         }
         final int length = (endSlot - firstSlot) * pageSize;
         if (length > 0) {
-            pages.write(PageFile.position(firstSlot, pageSize), slice, 0, length);
+            if (isUncached) {
+                pages.writeUncached(PageFile.position(firstSlot, pageSize), slice, 0, length);
+            } else {
+                pages.write(PageFile.position(firstSlot, pageSize), slice, 0, length);
+            }
             endPosition = PageFile.position(endSlot, pageSize);
             unforcedBytes += length;
             if (unforcedBytes >= forceBytes.getAsLong()) {
-                pages.force();
-                unforcedBytes = 0;
+                sync();
             }
         }
         return length;
+    }
+
+    private void sync() {
+        pages.force();
+        unforcedBytes = 0;
+        syncedPages = nextSlot;
+        syncedEndPage = nextPage;
+    }
+
+    /** The pages that the file is to hold. */
+    public PageBitmap stored() {
+        return stored;
+    }
+
+    /** How many of them are written and fsynced. */
+    public int syncedPages() {
+        return syncedPages;
+    }
+
+    /** Whether a page belongs into the file and is not fsynced yet. */
+    public boolean isAhead(final int pageId) {
+        return pageId >= syncedEndPage && stored.contains(pageId);
+    }
+
+    /** Gives the pages that are written and fsynced. */
+    public void forEachSynced(final SlotConsumer consumer) {
+        for (int rank = 0, page = stored.next(0); rank < syncedPages; rank++, page = stored.next(page + 1)) {
+            consumer.onPage(page, header.isDense() ? rank : page);
+        }
     }
 
     /** Ends both files and forces them; returns what they must be from now on. */
@@ -104,7 +157,7 @@ public final class PageFileWriter implements AutoCloseable {
         if (endPosition < length) {
             pages.truncate(length);
         }
-        pages.force();
+        sync();
         indexWriter.finish();
         index.force();
         close();
@@ -115,6 +168,10 @@ public final class PageFileWriter implements AutoCloseable {
 
     @Override
     public void close() {
+        if (uncachedSlice != null) {
+            NativeMemory.release(uncachedSlice.byteBuffer());
+            uncachedSlice = null;
+        }
         pages.close();
         index.close();
     }

@@ -58,6 +58,14 @@ final class EmbeddedTable implements KeyValueTable {
         return calls.command(isAwaited, request, decoder);
     }
 
+    /** Only a caller that waits anyway may be made to read from the disk. */
+    private void preload(final byte[] key) {
+        final LocalReads reads = isAwaited ? calls.localReads() : null;
+        if (reads != null) {
+            reads.preload(id, key);
+        }
+    }
+
     private <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
         return calls.query(isAwaited, request, decoder);
     }
@@ -76,6 +84,7 @@ final class EmbeddedTable implements KeyValueTable {
     public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
+        preload(key);
         return command(
             out -> out.client().put(id, out.wrap(KEY, key), out.wrap(VALUE, value), ttlMs),
             (status, index, answer) -> index);
@@ -85,6 +94,7 @@ final class EmbeddedTable implements KeyValueTable {
     public CompletableFuture<Boolean> putIfAbsentAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
+        preload(key);
         return command(
             out -> out.client().putIfAbsent(id, out.wrap(KEY, key), out.wrap(VALUE, value), ttlMs),
             (status, index, answer) -> status == ApplyStatus.OK);
@@ -169,6 +179,7 @@ final class EmbeddedTable implements KeyValueTable {
     @Override
     public CompletableFuture<Boolean> deleteAsync(final byte[] key) {
         Objects.requireNonNull(key, "key");
+        preload(key);
         return command(
             out -> out.client().delete(id, out.wrap(KEY, key).buffer(), 0, key.length),
             (status, index, answer) -> status == ApplyStatus.OK);
@@ -194,6 +205,7 @@ final class EmbeddedTable implements KeyValueTable {
         }
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
+        preload(key);
         return command(
             out -> out.client().compareAndSet(
                 id, out.wrap(KEY, key), out.wrap(EXPECTED, expected), out.wrap(VALUE, value), ttlMs),
@@ -203,6 +215,7 @@ final class EmbeddedTable implements KeyValueTable {
     @Override
     public CompletableFuture<Long> incrementAsync(final byte[] key, final long delta) {
         Objects.requireNonNull(key, "key");
+        preload(key);
         return command(
             out -> out.client().increment(id, out.wrap(KEY, key).buffer(), 0, key.length, delta),
             (status, index, answer) -> answer.number());

@@ -86,6 +86,28 @@ public final class LocalReads {
         return DECLINED;
     }
 
+    /**
+     * Brings the pages of a key into the cache before it is written. Callers then wait for the disk side by side, instead of one after the other on
+     * the Applier. Does nothing where the state fits into the cache.
+     */
+    void preload(final int tableId, final byte[] key) {
+        final LiveState state = states.get();
+        final OptimisticTree tree = state == null ? null : state.tree(tableId);
+        if (tree != null && tree.arena().memory().exceedsCache() && isValid(key)) {
+            final long index = state.index();
+            final int guard = tree.arena().enter();
+            try {
+                if (index >= 0) {
+                    tree.find(index, key);
+                }
+            } catch (final DamagedPageException ignore) {
+                // The Applier has been told, and the write waits for the state to be rebuilt.
+            } finally {
+                tree.arena().exit(guard);
+            }
+        }
+    }
+
     /** @return a row for each key, null for one that is absent, all of one moment; null if declined. */
     List<Row> rows(final int tableId, final List<byte[]> keys) {
         return read(tableId, (tree, index, timeMs) -> {

@@ -1,5 +1,7 @@
 package io.cairn.engine.node.storage;
 
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.wal.io.PosixMemory;
 
@@ -9,6 +11,9 @@ import java.nio.file.Path;
 
 /** What {@code state.cache.size=0} stands for. */
 public final class CacheSize {
+    /** Read once: it takes milliseconds, and a process may open many nodes. */
+    static final ProcessLimits LIMITS = ProcessLimits.current();
+
     private static final Path MEMINFO = Path.of("/proc/meminfo");
     /** Code, stacks and rings. */
     private static final long OVERHEAD_BYTES = 256L << 20;
@@ -22,10 +27,21 @@ public final class CacheSize {
      */
     public static long automatic(final ProcessLimits limits) {
         final long heapBytes = Runtime.getRuntime().maxMemory();
-        final long memoryBytes = limits.isMemoryLimited() ? limits.memoryBytes() : machineBytes(heapBytes);
+        final long memoryBytes = memoryBytes(limits);
         final long bytes = Math.max((memoryBytes - heapBytes - OVERHEAD_BYTES) / 2, memoryBytes / 8);
         // Without native code the pages are direct buffers, of which the JVM allows as much as of heap.
         return PosixMemory.isAvailable() ? bytes : Math.min(bytes, heapBytes / 2);
+    }
+
+    /** The size of a node's cache: as configured, or automatic. */
+    static long of(final EffectiveConfiguration configuration) {
+        final long bytes = configuration.sizeBytes(ConfigKeys.STATE_CACHE_SIZE);
+        return bytes != 0 ? bytes : automatic(LIMITS);
+    }
+
+    /** The memory limit of the process, or else the machine's memory. */
+    static long memoryBytes(final ProcessLimits limits) {
+        return limits.isMemoryLimited() ? limits.memoryBytes() : machineBytes(Runtime.getRuntime().maxMemory());
     }
 
     private static long machineBytes(final long heapBytes) {

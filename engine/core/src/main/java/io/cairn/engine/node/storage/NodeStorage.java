@@ -282,6 +282,7 @@ public final class NodeStorage implements AutoCloseable {
             .removal(rate != 0 && settings.backgroundThreads() ? snapshotRemoval : null)
             .readThreads(settings.backgroundThreads() ? (int)configuration.integer(ConfigKeys.SNAPSHOT_READ_THREADS) : 1)
             .preloadBytes(configuration.bool(ConfigKeys.STATE_PRELOAD) ? Long.MAX_VALUE : PRELOAD_BYTES)
+            .memory(CacheSize.memoryBytes(CacheSize.LIMITS), CacheSize.of(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
             .releasableLogBytes(index -> LogRetention.releasableBytes(configuration, log, index, Math.max(index, snapshots.newestIndex())));

@@ -4,7 +4,6 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.config.StateStorage;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.Limits;
@@ -60,7 +59,7 @@ public final class StateFactory {
             return new PageArena(newScratchFile(), pageSize, extentPages, (int)pagesMax);
         }
         return caches.computeIfAbsent(pageSize, size -> new PageCache(
-            cacheBytes(), size, extentPages * size, configuration.bool(ConfigKeys.STATE_HUGE_PAGES))).newArena((int)pagesMax);
+            CacheSize.of(configuration), size, extentPages * size, configuration.bool(ConfigKeys.STATE_HUGE_PAGES))).newArena((int)pagesMax);
     }
 
     /** A blank state. That of a member is at the base feature level until its log says otherwise. */
@@ -89,11 +88,6 @@ public final class StateFactory {
     /** @return the cache of arenas with that page size; null where pages are in a scratch file. */
     private PageCache cache(final int pageSize) {
         return caches.get(pageSize);
-    }
-
-    private long cacheBytes() {
-        final long bytes = configuration.sizeBytes(ConfigKeys.STATE_CACHE_SIZE);
-        return bytes != 0 ? bytes : CacheSize.automatic(ProcessLimits.current());
     }
 
     private ExtentSource newScratchFile() {

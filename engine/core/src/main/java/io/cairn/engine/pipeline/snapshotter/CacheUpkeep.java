@@ -15,6 +15,7 @@ import io.cairn.snapshot.SnapshotStore;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The Snapshotter's duties towards the page cache: a snapshot when dirty pages fill their share, and a new state when a page turns out damaged.
@@ -26,6 +27,11 @@ import java.util.List;
  * Owner: the Snapshotter.
  */
 final class CacheUpkeep {
+    /** A snapshot ignores its rate while the old page versions that it keeps in memory exceed both a fifth of the state and this. */
+    private static final long RETIRED_BYTES_MIN = 64L << 20;
+    /** Merges ignore their rate for this long after dirty pages filled their share. */
+    private static final long PRESSURE_NS = TimeUnit.SECONDS.toNanos(2);
+
     private final NodeStorage storage;
     private final SnapshotStore store;
     private final SnapshotPolicy policy;
@@ -34,6 +40,9 @@ final class CacheUpkeep {
     private final ApplierRequests applier;
     private final EngineStatistics statistics;
     private final boolean isMember;
+    private long retiredBytesBefore;
+    private boolean isUnderPressure;
+    private long dirtyNs;
 
     CacheUpkeep(
         final NodeStorage storage,
@@ -54,9 +63,31 @@ final class CacheUpkeep {
     }
 
     /** In every cycle. */
-    void tick() {
+    void tick(final long nowNs) {
         final PageCache cache = storage.cache();
         policy.dirty(cache != null && cache.needsSnapshot());
+        dirtyNs = policy.isDirty() ? nowNs : dirtyNs;
+        isUnderPressure = policy.isDirty() || isUnderPressure && nowNs - dirtyNs < PRESSURE_NS;
+    }
+
+    /** Whether dirty pages force one snapshot after another. What a merge does not write between them slows them down. */
+    boolean isUnderPressure() {
+        return isUnderPressure;
+    }
+
+    /** Before the state is frozen. Old versions that views keep are no reason to hurry. */
+    void onSnapshotBegun() {
+        retiredBytesBefore = retiredBytes();
+    }
+
+    /** Whether copy-on-write during this snapshot takes too much memory. */
+    boolean hasTooManyCopies() {
+        return retiredBytes() - retiredBytesBefore > Math.max(RETIRED_BYTES_MIN, store.liveBytes() / 5);
+    }
+
+    private long retiredBytes() {
+        final PageCache cache = storage.cache();
+        return cache == null ? 0 : cache.retiredBytes(storage.state().tables().arena());
     }
 
     /** @return the index that a snapshot would have now. A state that is rebuilt from nothing has none until it knows the members again. */

@@ -82,6 +82,8 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
     private final NodeStorage storage;
     private final EngineFailure failure;
     private final boolean isIncremental;
+    /** Whoever chose a rate, or a profile that has one, prefers it to saving memory. */
+    private final boolean isDefaultRate;
     private final long transferBytesPerSecond;
     private final Wakeup applierWakeup;
     private final EpochClock epochClock;
@@ -161,6 +163,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         nanoClock = settings.nanoClock();
         policy = newPolicy(settings, storage);
         isIncremental = configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
+        isDefaultRate = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT;
         transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
         outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
         isIncomplete = storage.needsSnapshot();
@@ -297,7 +300,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, isIncomplete || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
         compaction.updateStatus();
-        cache.tick();
+        cache.tick(nowNs);
         keepUp();
         return work + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
             case IDLE -> cache.beginRebuild() ? rebuild(nowNs) : decide(nowNs);
@@ -312,7 +315,9 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
 
     /** The rate limit and the pauses spare the log's disk, but must not let the log or the changed pages grow without bound. */
     private void keepUp() {
-        final boolean isHurried = isClosing || state == State.WRITING && (policy.isDirty() || schedule.isLate(writer));
+        final boolean isHurried = isClosing || (state == State.WRITING ?
+            policy.isDirty() || schedule.isLate(writer) || isDefaultRate && cache.hasTooManyCopies() :
+            store.upkeep().isMerging() && cache.isUnderPressure());
         store.upkeep().hurry(isHurried);
         if (isHurried) {
             pause.cancel();
@@ -486,6 +491,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
                 store.removeExpendable();
             }
             policy.begun();
+            cache.onSnapshotBegun();
             begunNs = nowNs;
             statistics.onSnapshotBegun();
             handover.request();
