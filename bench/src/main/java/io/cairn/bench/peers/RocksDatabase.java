@@ -11,6 +11,7 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
 
 import java.io.IOException;
@@ -55,7 +56,7 @@ public final class RocksDatabase implements AutoCloseable {
         this(directory, isSynced, stateBytes, Long.MAX_VALUE);
     }
 
-    /** The same with a limit for the block cache. */
+    /** The same with a memory budget. If that is less than the data needs, it covers the memtables too, as RocksDB's manual advises. */
     public RocksDatabase(final Path directory, final boolean isSynced, final long stateBytes, final long cacheBytesMax) throws RocksDBException {
         RocksDB.loadLibrary();
         this.directory = directory;
@@ -66,8 +67,13 @@ public final class RocksDatabase implements AutoCloseable {
             .setRecycleLogFileNum(isSynced ? RECYCLED_LOGS : 0)
             .setCompressionType(CompressionType.NO_COMPRESSION);
         if (stateBytes > 0) {
+            final HyperClockCache cache = owned(new HyperClockCache(Math.min(cacheBytesMax, cacheBytes(stateBytes)), 0, -1, false));
+            if (cacheBytesMax < cacheBytes(stateBytes)) {
+                options.setWriteBufferSize(Math.min(WRITE_BUFFER_BYTES, cacheBytesMax / 5))
+                    .setWriteBufferManager(owned(new WriteBufferManager(cacheBytesMax / 2, cache)));
+            }
             options.setBytesPerSync(1 << 20).setTableFormatConfig(new BlockBasedTableConfig()
-                .setBlockCache(owned(new HyperClockCache(Math.min(cacheBytesMax, cacheBytes(stateBytes)), 0, -1, false)))
+                .setBlockCache(cache)
                 .setFilterPolicy(owned(new BloomFilter(BLOOM_BITS)))
                 .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash));
             options.setMemtablePrefixBloomSizeRatio(0.02).setMemtableWholeKeyFiltering(true);

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 @Tag("full")
@@ -55,13 +56,21 @@ final class CapacityCommandTest {
         final Map<?, ?> document = (Map<?, ?>) Json.read(Files.readString(json));
         assertEquals(List.of(), document.get("failures"));
         final Map<?, ?> figures = (Map<?, ?>) document.get("figures");
-        assertEquals(22, figures.size(), text::toString);
+        assertEquals(24, figures.size(), text::toString);
         figures.forEach((figure, values) -> {
             final Map<?, ?> byProduct = (Map<?, ?>) values;
-            assertEquals(figure.toString().startsWith("large") ? Set.of("cairn") : Set.of("cairn", "rocksdb", "lmdb"), byProduct.keySet());
+            final boolean isCairnOnly = figure.toString().startsWith("large") || figure.toString().contains("state memory");
+            assertEquals(isCairnOnly ? Set.of("cairn") : Set.of("cairn", "rocksdb", "lmdb"), byProduct.keySet());
             byProduct.values().forEach(runs -> assertTrue(((Number) ((List<?>) runs).get(0)).doubleValue() > 0, figure::toString));
         });
         assertEquals(0, data.toFile().list().length);
+    }
+
+    @Test
+    void shouldCutOffTheLoadOfAPeerAndSaySo() {
+        assertEquals(0, run("--rows memory --only lmdb --size 1m --no-cgroup --load-limit 1ns --data-dir " + directory), text::toString);
+        assertTrue(text.toString().contains("lmdb: memory limit, random load, % of the keys: 6"), text::toString);
+        assertFalse(text.toString().contains("gets/s"), text::toString);
     }
 
     @Test

@@ -14,10 +14,11 @@ import java.util.Map;
  * @param steadyNs      longest time of those puts.
  * @param threads       that get and put in the row memory.
  * @param durationNs    of each of its phases.
+ * @param loadLimitNs   after which a peer's load in the row memory is cut off.
  * @param runs          of each row.
  * @param cairnSettings what differs from Cairn's defaults, by key.
  */
 public record CapacityPlan(
-    int keys, long sizeBytes, long memoryBytes, int overwrites, long idleNs, long rate, long steadyNs, int threads, long durationNs, int runs,
-    Map<String, String> cairnSettings) {
+    int keys, long sizeBytes, long memoryBytes, int overwrites, long idleNs, long rate, long steadyNs, int threads, long durationNs,
+    long loadLimitNs, int runs, Map<String, String> cairnSettings) {
 }

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -22,7 +23,9 @@ public final class CapacityRun {
 
     private static final List<String> JVM_FLAGS = List.of(
         "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
-        "--add-opens=java.base/java.nio=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED", "-Xmx128m");
+        "--add-opens=java.base/java.nio=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
+    private static final long HEAP_MIB_MIN = 128;
+    private static final long HEAP_MIB_PER_GIB = 32;
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
     private static final double NS_PER_S = 1e9;
@@ -31,6 +34,7 @@ public final class CapacityRun {
     private final Path place;
     private final Path directory;
     private final Consumer<String> progress;
+    private final Consumer<String> results;
     private final Map<String, Map<String, List<Double>>> figures = new LinkedHashMap<>();
     private final List<String> failures = new ArrayList<>();
     private String product;
@@ -44,8 +48,10 @@ public final class CapacityRun {
      * @param plan     sizes and times.
      * @param place    a directory that each turn makes and deletes.
      * @param progress is told what goes on.
+     * @param results  is told each figure as soon as it is known.
      */
-    public CapacityRun(final CapacityPlan plan, final Path place, final Consumer<String> progress) {
+    public CapacityRun(final CapacityPlan plan, final Path place, final Consumer<String> progress, final Consumer<String> results) {
+        this.results = results;
         this.plan = plan;
         this.place = place;
         this.progress = progress;
@@ -120,6 +126,9 @@ public final class CapacityRun {
             note("overwrites, keys and values, MiB", liveBytes / MIB);
             note("overwrites, peak disk, MiB", store.peakDiskBytes() / MIB);
             note("overwrites, peak anonymous memory, MiB", store.peakMemoryBytes() / MIB);
+            if (isCairn()) {
+                note("overwrites, peak state memory, MiB", store.peakStateBytes() / MIB);
+            }
             note("90 % deleted, keys and values, MiB", ask(store, "delete") / MIB);
             progress.accept(turn + ": idle");
             store.await(plan.idleNs());
@@ -133,7 +142,12 @@ public final class CapacityRun {
     private void memory() throws IOException {
         try (StoreProcess store = start()) {
             ask(store, "create");
-            note("memory limit, random load, puts/s", load(store));
+            note("memory limit, random load, puts/s", load(store, isCairn() ? Long.MAX_VALUE : plan.loadLimitNs()));
+            final long loaded = store.ask("loaded");
+            note("memory limit, random load, % of the keys", 100 * loaded / keys);
+            if (loaded < keys) {
+                return;
+            }
             ask(store, "finish");
             final String load = " " + plan.threads() + " " + plan.durationNs();
             note("memory limit, uniform gets/s", ask(store, "get uniform" + load));
@@ -147,7 +161,7 @@ public final class CapacityRun {
             store.ask("ordered");
             ask(store, "create");
             store.watch();
-            note("large, load in key order, puts/s", load(store));
+            note("large, load in key order, puts/s", load(store, Long.MAX_VALUE));
             note("large, peak disk, MiB", store.peakDiskBytes() / MIB);
             ask(store, "close");
         }
@@ -160,10 +174,15 @@ public final class CapacityRun {
         }
     }
 
-    private double load(final StoreProcess store) throws IOException {
+    private double load(final StoreProcess store, final long limitNs) throws IOException {
         final long startNs = System.nanoTime();
-        ask(store, "load");
-        return keys * NS_PER_S / (System.nanoTime() - startNs);
+        ask(store, "load " + limitNs);
+        final long durationNs = System.nanoTime() - startNs;
+        return store.ask("loaded") * NS_PER_S / durationNs;
+    }
+
+    private boolean isCairn() {
+        return "cairn".equals(product);
     }
 
     private long ask(final StoreProcess store, final String command) throws IOException {
@@ -176,6 +195,8 @@ public final class CapacityRun {
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
         final List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         command.addAll(JVM_FLAGS);
+        // Cairn keeps its page tables on the heap. All products get the same.
+        command.add("-Xmx" + Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 2 + (HEAP_MIB_PER_GIB * keys * StoreWorker.ENTRY_BYTES >> 30)) + "m");
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), StoreWorker.class.getName()));
         command.addAll(List.of(product, directory.toString(), Integer.toString(keys), Long.toString(memoryBytes)));
         plan.cairnSettings().forEach((key, value) -> command.add(key + "=" + value));
@@ -184,6 +205,7 @@ public final class CapacityRun {
 
     private void note(final String figure, final double value) {
         figures.computeIfAbsent(figure, name -> new LinkedHashMap<>()).computeIfAbsent(product, name -> new ArrayList<>()).add(value);
+        results.accept(String.format(Locale.ROOT, "%s: %s: %,.0f", product, figure, value));
     }
 
     /**

@@ -2,6 +2,9 @@ package io.cairn.bench.peers.capacity;
 
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.service.StoreWorker;
+import io.cairn.engine.status.CounterSample;
+import io.cairn.engine.status.CountersView;
+import io.cairn.engine.status.EngineCounter;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -31,11 +34,15 @@ final class StoreProcess implements AutoCloseable {
     private long sampledNs;
     private long peakDiskBytes;
     private long peakMemoryBytes;
+    private long peakStateBytes;
     private String lastOutput = "";
 
     StoreProcess(final List<String> command, final Path directory) throws IOException {
         this.directory = directory;
-        process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        final ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        // glibc gives new threads new arenas and keeps what is freed in the old ones. RocksDB's block cache would take twice its size.
+        builder.environment().put("MALLOC_ARENA_MAX", "1");
+        process = builder.start();
         commands = new PrintWriter(process.getOutputStream(), true, StandardCharsets.US_ASCII);
         answers = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
@@ -85,6 +92,7 @@ final class StoreProcess implements AutoCloseable {
             try {
                 diskBytes();
                 memoryBytes();
+                stateBytes();
             } catch (final IOException | UncheckedIOException ignore) {
                 // A file was deleted while it was counted: the next sample will do.
             }
@@ -98,6 +106,24 @@ final class StoreProcess implements AutoCloseable {
 
     long peakMemoryBytes() throws IOException {
         return Math.max(memoryBytes(), peakMemoryBytes);
+    }
+
+    long peakStateBytes() {
+        return Math.max(stateBytes(), peakStateBytes);
+    }
+
+    /** The memory of Cairn's page cache, by its counter; 0 for other products. */
+    private long stateBytes() {
+        final Path counters = directory.resolve("counters.dat");
+        if (!Files.exists(counters)) {
+            return 0;
+        }
+        try (CountersView view = CountersView.open(counters)) {
+            final long bytes =
+                view.samples().stream().filter(sample -> sample.counter() == EngineCounter.CACHE_USED).mapToLong(CounterSample::value).sum();
+            peakStateBytes = Math.max(peakStateBytes, bytes);
+            return bytes;
+        }
     }
 
     /** Includes files that are deleted but still open. */

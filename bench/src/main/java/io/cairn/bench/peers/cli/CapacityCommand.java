@@ -36,7 +36,8 @@ import java.util.concurrent.Callable;
     name = "capacity",
     description = {
         "Measures restart time, disk and memory use, and data larger than memory, beside RocksDB and LMDB. Each store runs in a new JVM with "
-            + "a heap of 128 MiB, without fsync, on the data of the service workload (360 bytes a row), loaded in batches of 200.",
+            + "a heap of 128 MiB (and 32 MiB for each GiB of data over 2), without fsync, on the data of the service workload (360 bytes a "
+            + "row), loaded in batches of 200.",
         "Rows: open (launch to first get, after a clean close and after SIGKILL), space (peak disk and memory during overwrites, and after "
             + "deleting 90 %%), memory (load, gets and a mix under a memory limit), large (Cairn only: load in key order, open, verify and back "
             + "up under that limit). Minutes each."
@@ -95,6 +96,11 @@ final class CapacityCommand implements Callable<Integer> {
         description = "memory: time of each recorded phase, after half as long a warm-up (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
+    @Option(names = "--load-limit", paramLabel = "TIME", defaultValue = "30min", converter = Converters.DurationNs.class,
+        description = "memory: cut off the load of RocksDB or LMDB after this time, report its rate and share so far, and skip its other phases "
+            + "(default: ${DEFAULT-VALUE}).")
+    private long loadLimitNs;
+
     @Option(names = "--runs", paramLabel = "N", defaultValue = "1",
         description = "Turns of each product; the report gives median, lowest and highest (default: ${DEFAULT-VALUE}).")
     private int runs;
@@ -114,7 +120,11 @@ final class CapacityCommand implements Callable<Integer> {
         OutputOptions.check("--json", json);
         final Progress progress = new Progress();
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            final CapacityRun run = new CapacityRun(plan, Files.createTempDirectory(directory.path(), "capacity-bench"), progress::say);
+            final CapacityRun run = new CapacityRun(plan, Files.createTempDirectory(directory.path(), "capacity-bench"), progress::say, line -> {
+                progress.done();
+                spec.commandLine().getErr().println(line);
+                spec.commandLine().getErr().flush();
+            });
             try {
                 for (final String row : CapacityRun.ROWS.stream().filter(rows::contains).toList()) {
                     run.run(row, products.stream().distinct().toList());
@@ -149,7 +159,8 @@ final class CapacityCommand implements Callable<Integer> {
         }
         require(!"invoker".equalsIgnoreCase(settings.get(ConfigKeys.THREADING_MODE.name())), "threading.mode=invoker serves a single thread");
         return new CapacityPlan(
-            (int) keys, sizeBytes, isLimitedAlready ? 0 : memoryBytes, overwrites, idleNs, rate, steadyNs, threads, durationNs, runs, settings);
+            (int) keys, sizeBytes, isLimitedAlready ? 0 : memoryBytes, overwrites, idleNs, rate, steadyNs, threads, durationNs, loadLimitNs, runs,
+            settings);
     }
 
     private void require(final boolean isRight, final String otherwise) {

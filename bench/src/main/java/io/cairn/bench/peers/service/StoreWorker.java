@@ -45,6 +45,7 @@ public final class StoreWorker {
     private SharedStore.Client client;
     private boolean isOrdered;
     private long seed;
+    private int loadedKeys;
 
     private StoreWorker(final SharedStore store, final Path directory, final int keys) {
         this.store = store;
@@ -52,7 +53,7 @@ public final class StoreWorker {
         this.keys = keys;
     }
 
-    /** RocksDB's block cache gets a third of the memory; memtables, the JVM and the page cache have the rest. */
+    /** RocksDB's block cache and memtables share a third of the memory; the JVM and the page cache have the rest. */
     private static SharedStore store(final String product, final int keys, final long memoryBytes, final Map<String, String> settings) {
         final long stateBytes = (long) keys * ENTRY_BYTES;
         return switch (product) {
@@ -88,7 +89,7 @@ public final class StoreWorker {
         Runtime.getRuntime().halt(0);
     }
 
-    /** Loads and deletes give the live bytes, reads the operations per second, and the others their time in nanoseconds. */
+    /** Loads and deletes give the live bytes, "loaded" the keys of the last load, reads the operations per second, the others their nanoseconds. */
     private long execute(final String[] words) throws Exception {
         final long startNs = System.nanoTime();
         switch (words[0]) {
@@ -99,7 +100,10 @@ public final class StoreWorker {
                 ServiceData.check(0, client.get(key(new ServiceData(0), 0)));
             }
             case "load" -> {
-                return load();
+                return load(words.length > 1 ? Long.parseLong(words[1]) : Long.MAX_VALUE);
+            }
+            case "loaded" -> {
+                return loadedKeys;
             }
             case "delete" -> {
                 return delete();
@@ -108,7 +112,10 @@ public final class StoreWorker {
                 return measure(words);
             }
             case "steady" -> putSteadily(Long.parseLong(words[1]));
-            case "finish" -> store.finishLoad();
+            case "finish" -> {
+                store.finishLoad();
+                store.prepareWrites();
+            }
             case "compact" -> store.compact();
             case "verify" -> verify();
             case "backup" -> ((SharedCairn) store).engine().backup(directory.resolveSibling("backup")).join();
@@ -130,7 +137,9 @@ public final class StoreWorker {
         return isOrdered ? ByteBuffer.allocate(ServiceData.KEY_BYTES_MAX).putInt(number).array() : data.key(number).clone();
     }
 
-    private long load() throws Exception {
+    /** Stops after the batch with which the time is up. */
+    private long load(final long limitNs) throws Exception {
+        final long startNs = System.nanoTime();
         final ServiceData data = new ServiceData(++seed);
         final List<Row> rows = new ArrayList<>();
         long bytes = 0;
@@ -141,6 +150,10 @@ public final class StoreWorker {
             if (rows.size() == BATCH_ROWS || number == keys - 1) {
                 client.putAll(rows);
                 rows.clear();
+                loadedKeys = number + 1;
+                if (System.nanoTime() - startNs >= limitNs) {
+                    break;
+                }
             }
         }
         return bytes;
