@@ -60,9 +60,7 @@ final class Evidence {
     /**
      * What is made of an entry that is not whole?
      *
-     * @param index of the entry.
-     * @param last  of what is damaged with it.
-     * @return the verdict.
+     * @param last of what is damaged with it.
      */
     Verdict verdict(final long index, final long last) {
         return Verdict.of(index <= floor, index <= marked, last <= covered);

@@ -41,9 +41,7 @@ final class FileBytes {
     /**
      * Turns to a file, or to what it holds by now.
      *
-     * @param opened      file to read.
      * @param lengthBytes how much of it; what it does not have reads as zero.
-     * @return this.
      */
     FileBytes open(final StorageFile opened, final int lengthBytes) {
         file = opened;

@@ -3,7 +3,6 @@ package io.cairn.wal;
 /**
  * Where a run of records ends.
  *
- * @param index  of the last entry.
  * @param term   of that entry, or {@link FaultyRange#UNKNOWN}.
  * @param chain  of that entry as an unsigned number, or {@link FaultyRange#UNKNOWN}.
  * @param offset in its segment at which the next record would begin.

@@ -18,7 +18,6 @@ import java.nio.file.Path;
  * The incarnation is drawn when the directory is formatted, and again when the log may have forgotten what it acknowledged. Version 1 had none.
  *
  * @param clusterId   never 0.
- * @param createdMs   when the directory was formatted.
  * @param incarnation never 0, but in a directory of version 1.
  */
 record LogIdentity(long clusterId, long createdMs, long incarnation) {
@@ -80,11 +79,7 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         }
     }
 
-    /**
-     * Reads and checks the identity.
-     *
-     * @return the identity.
-     */
+    /** Reads and checks the identity. */
     static LogIdentity read(final StorageIo storageIo, final Path dir) {
         final Path path = dir.resolve(FILE_NAME);
         final UnsafeBuffer page = page();

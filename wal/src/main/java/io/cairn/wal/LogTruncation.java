@@ -49,8 +49,7 @@ final class LogTruncation {
     /**
      * Removes the entries from an index on.
      *
-     * @param first the first segment of the log.
-     * @param from  the first entry to go; at least the log's first, at most its last.
+     * @param from the first entry to go; at least the log's first, at most its last.
      */
     void truncateSuffix(final Segment first, final long from) {
         forcer.force(false);

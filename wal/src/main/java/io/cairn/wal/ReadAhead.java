@@ -77,7 +77,6 @@ final class ReadAhead {
      * Touches the next pages. The allocator's thread.
      *
      * @param pinned what the cursor holds, null for nothing.
-     * @return amount of work done.
      */
     int touch(final Segment pinned) {
         final long place = wanted;

@@ -18,8 +18,6 @@ final class SegmentMarks {
     /**
      * Reads them.
      *
-     * @param bytes      of the segment.
-     * @param segment    they are of.
      * @param generation of the log: marks of another one say nothing.
      */
     void read(final FileBytes bytes, final Segment segment, final long generation) {

@@ -161,7 +161,6 @@ final class SegmentScan {
      * A range that begins where reading ended.
      *
      * @param last       entry of it.
-     * @param lastEnd    where the last one ends.
      * @param isExact    false when it ends there at the latest.
      * @param termThere  of the last one, or unknown.
      * @param chainThere of the last one, or unknown.

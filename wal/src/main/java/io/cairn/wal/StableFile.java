@@ -129,8 +129,7 @@ final class StableFile implements AutoCloseable {
     /**
      * Reads the newest record, and makes all its copies whole and durable again.
      *
-     * @param record number.
-     * @param dst    receives the newest copy.
+     * @param dst receives the newest copy.
      */
     synchronized void load(final int record, final UnsafeBuffer dst) {
         long newest = -1;

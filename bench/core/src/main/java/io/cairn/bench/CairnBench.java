@@ -9,11 +9,7 @@ public final class CairnBench {
     private CairnBench() {
     }
 
-    /**
-     * Runs a command and exits.
-     *
-     * @param args as typed.
-     */
+    /** Runs a command and exits. */
     public static void main(final String[] args) {
         Thread.currentThread().setName("load-generator");
         System.exit(CommandLines.create().execute(args));

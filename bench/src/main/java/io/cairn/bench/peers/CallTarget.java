@@ -13,11 +13,7 @@ public final class CallTarget implements Target {
     private int slot = NONE;
     private int status;
 
-    /**
-     * Wraps a product.
-     *
-     * @param call does one operation.
-     */
+    /** Wraps a product. */
     public CallTarget(final Call call) {
         this.call = call;
     }
@@ -30,7 +26,6 @@ public final class CallTarget implements Target {
          *
          * @param operation one of {@link io.cairn.bench.load.LoadOperation}.
          * @param key       number of the key, from 0.
-         * @return whether the answer was right.
          * @throws Exception if there was none.
          */
         boolean run(int operation, int key) throws Exception;

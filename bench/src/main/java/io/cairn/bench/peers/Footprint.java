@@ -38,7 +38,6 @@ public final class Footprint {
     /**
      * Notes what was taken since memory was looked at before a store was opened.
      *
-     * @param turn              takes the notes.
      * @param memoryBytesBefore what {@link #memoryBytes} said.
      */
     public static void note(final Turn turn, final long memoryBytesBefore) {
@@ -48,7 +47,6 @@ public final class Footprint {
     /**
      * What a store takes now.
      *
-     * @param directory         of its files.
      * @param memoryBytesBefore what {@link #memoryBytes} said before it was opened.
      * @return bytes on disk and in memory, by their names in the JSON.
      */
@@ -59,7 +57,6 @@ public final class Footprint {
     /**
      * The same when the store has been written for a long while.
      *
-     * @param turn              takes the notes.
      * @param memoryBytesBefore what {@link #memoryBytes} said.
      */
     public static void noteSustained(final Turn turn, final long memoryBytesBefore) {
@@ -70,8 +67,6 @@ public final class Footprint {
     /**
      * What was noted, in words.
      *
-     * @param peer  its name.
-     * @param facts its notes.
      * @return a line for each moment.
      */
     public static List<String> findings(final String peer, final Map<String, Long> facts) {

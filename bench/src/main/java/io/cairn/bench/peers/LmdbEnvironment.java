@@ -31,9 +31,7 @@ public final class LmdbEnvironment {
     /**
      * Opens or creates an environment.
      *
-     * @param directory  of its files.
      * @param isSynced   whether a commit returns only after an fsync.
-     * @param stateBytes of keys and values.
      * @param readersMax read transactions that are open at once.
      * @return to be closed after all transactions.
      */

@@ -26,11 +26,7 @@ public interface Peer {
      */
     String configuration();
 
-    /**
-     * Whether the others are compared to this one.
-     *
-     * @return true for Cairn.
-     */
+    /** Whether the others are compared to this one. */
     default boolean isCairn() {
         return false;
     }
@@ -67,7 +63,6 @@ public interface Peer {
     /**
      * Opens it in {@link Turn#directory}, with the durability that {@link Turn#isForced} asks for.
      *
-     * @param turn where and how.
      * @throws Exception if it cannot be opened.
      */
     void open(Turn turn) throws Exception;

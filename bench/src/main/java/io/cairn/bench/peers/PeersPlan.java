@@ -4,20 +4,16 @@ package io.cairn.bench.peers;
  * What is the same for every peer.
  *
  * @param keys          in the state of a key-value store.
- * @param keyBytes      of every key.
- * @param valueBytes    of every value.
  * @param recordBytes   of every record of a log, and of every command of a cluster that only echoes.
  * @param batch         puts in one atomic batch.
  * @param rate          operations per second of the open loop.
  * @param forcedRate    the same where each of them is forced, and somebody whose calls block can still keep up.
  * @param inFlight      operations in flight where throughput is measured.
  * @param runs          recorded turns of each peer for each durability.
- * @param durationNs    of each recorded phase.
  * @param warmUpNs      of the phase before it, which is not recorded.
  * @param compileNs     of load on a JVM that has just been started, before anything else: until then its compiler is what is measured.
  * @param operationsMax of each phase that is not at a fixed rate, which bounds the disk used.
  * @param snapshotBytes of the state that every member of a cluster snapshots: keys and values.
- * @param seed          of everything that is drawn.
  */
 public record PeersPlan(
     int keys,

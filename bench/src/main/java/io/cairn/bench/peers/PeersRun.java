@@ -208,11 +208,7 @@ public final class PeersRun {
         return passedOver;
     }
 
-    /**
-     * What kept the thread that made the load from running, in all turns together.
-     *
-     * @return the meter.
-     */
+    /** What kept the thread that made the load from running, in all turns together. */
     public JitterMeter jitter() {
         return jitter;
     }

@@ -40,12 +40,7 @@ public final class SustainedLoad {
         return nowNs - startNs;
     }
 
-    /**
-     * What was seen.
-     *
-     * @param name of the series.
-     * @return rate and latencies.
-     */
+    /** What was seen. */
     public Result result(final String name) {
         final long count = pauses.getTotalCount();
         return new Result(name, MODE, null, count * 1e9 / Math.max(1, lastNs - startNs), count, Latency.of(pauses), null, new LinkedHashMap<>());

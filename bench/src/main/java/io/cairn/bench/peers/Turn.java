@@ -47,7 +47,6 @@ public final class Turn {
         /**
          * Does it.
          *
-         * @param operations how often.
          * @throws Exception if it did not succeed.
          */
         void run(int operations) throws Exception;
@@ -61,11 +60,7 @@ public final class Turn {
         }
     }
 
-    /**
-     * What is the same for everybody.
-     *
-     * @return the plan.
-     */
+    /** What is the same for everybody. */
     public PeersPlan plan() {
         return plan;
     }
@@ -121,12 +116,7 @@ public final class Turn {
         return facts;
     }
 
-    /**
-     * Names a series that could not be measured, while the others of this turn count.
-     *
-     * @param series its name.
-     * @param reason what was in the way.
-     */
+    /** Names a series that could not be measured, while the others of this turn count. */
     public void passOver(final String series, final Exception reason) {
         passedOver.put(series, reason);
     }
@@ -135,13 +125,7 @@ public final class Turn {
         return passedOver;
     }
 
-    /**
-     * A session on the calling thread, which is watched for jitter while it makes the load.
-     *
-     * @param target      what is driven.
-     * @param inFlightMax operations it takes in flight.
-     * @return the session.
-     */
+    /** A session on the calling thread, which is watched for jitter while it makes the load. */
     public LoadSession session(final Target target, final int inFlightMax) {
         return session(target, inFlightMax, BusySpinIdleStrategy.INSTANCE);
     }
@@ -149,10 +133,7 @@ public final class Turn {
     /**
      * The same for a thread that need not spin while it waits.
      *
-     * @param target      what is driven.
-     * @param inFlightMax operations it takes in flight.
-     * @param idle        what the thread does while nothing is due and nothing has been answered.
-     * @return the session.
+     * @param idle what the thread does while nothing is due and nothing has been answered.
      */
     public LoadSession session(final Target target, final int inFlightMax, final IdleStrategy idle) {
         return new LoadSession(target, inFlightMax, jitter, idle);
@@ -164,8 +145,6 @@ public final class Turn {
      * @param session   from {@link #session}.
      * @param name      of the series, such as {@code put}; the durability is added to it.
      * @param operation one of {@link io.cairn.bench.load.LoadOperation}.
-     * @param window    operations in flight.
-     * @return what was seen.
      */
     public Result closed(final LoadSession session, final String name, final int operation, final int window) {
         final OperationMix mix = OperationMix.only(operation);
@@ -185,7 +164,6 @@ public final class Turn {
      * @param session   from {@link #session}.
      * @param name      of the series, such as {@code put}; the durability is added to it.
      * @param operation one of {@link io.cairn.bench.load.LoadOperation}.
-     * @return what was seen.
      */
     public Result open(final LoadSession session, final String name, final int operation) {
         return open(session, name, operation, isForced ? plan.forcedRate() : plan.rate());
@@ -206,7 +184,6 @@ public final class Turn {
      * Does something as fast as it goes, with the clock read once in a thousand operations.
      *
      * @param name  of the series, such as {@code append}; the durability is added to it.
-     * @param burst does it.
      * @return the rate, without latencies.
      * @throws Exception if the burst does.
      */

@@ -14,8 +14,6 @@ import java.util.Map;
  * One figure of Cairn against the same figure of a peer. It is a tie if the runs overlap or the medians are within 3 %.
  *
  * @param figure as {@link Spread#of} takes it.
- * @param cairn  Cairn's runs.
- * @param peer   the peer's runs.
  */
 record Verdict(String figure, Spread cairn, Spread peer) {
     private static final double TOLERANCE = 1.03;

@@ -26,9 +26,7 @@ public final class Crc32c {
     /**
      * The CRC of raw memory.
      *
-     * @param address of the first byte.
-     * @param length  in bytes.
-     * @return CRC32C.
+     * @param length in bytes.
      */
     public static int compute(final long address, final int length) {
         return MemoryChecksum.update(0, address, length);
@@ -37,10 +35,7 @@ public final class Crc32c {
     /**
      * The CRC of a range of a buffer, on or off the heap.
      *
-     * @param buffer with the bytes.
-     * @param offset of the first one.
      * @param length in bytes.
-     * @return CRC32C.
      */
     public static int compute(final DirectBuffer buffer, final int offset, final int length) {
         return update(0, buffer, offset, length);
@@ -50,7 +45,6 @@ public final class Crc32c {
      * Continues a CRC: {@code update(compute(a), b)} is the CRC of a followed by b.
      *
      * @param crc     of what came before, 0 for nothing.
-     * @param address of the first byte.
      * @param length  in bytes.
      * @return CRC32C of both.
      */
@@ -62,10 +56,7 @@ public final class Crc32c {
      * Continues a CRC over a range of a buffer, on or off the heap.
      *
      * @param crc    of what came before, 0 for nothing.
-     * @param buffer with the bytes.
-     * @param offset of the first one.
      * @param length in bytes.
-     * @return CRC32C of it all.
      */
     public static int update(final int crc, final DirectBuffer buffer, final int offset, final int length) {
         final byte[] array = buffer.byteArray();
@@ -78,7 +69,6 @@ public final class Crc32c {
      * The state of a CRC after the eight little-endian bytes of a long; {@link #finish(int, int)} takes it on. A segment keeps the state of its id,
      * so that masking a record costs four table look-ups.
      *
-     * @param value to begin with.
      * @return the state, not yet a CRC.
      */
     public static int stateOf(final long value) {
@@ -90,7 +80,6 @@ public final class Crc32c {
      *
      * @param state from {@link #stateOf(long)}.
      * @param value to end with.
-     * @return CRC32C.
      */
     public static int finish(final int state, final int value) {
         return ~step(state, value);

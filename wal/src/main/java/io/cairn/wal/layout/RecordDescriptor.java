@@ -92,8 +92,6 @@ public final class RecordDescriptor {
     /**
      * The chained CRC of a header.
      *
-     * @param prevChain of the entry before.
-     * @param address   of the header.
      * @return the chain of this entry, not masked.
      */
     public static int chain(final int prevChain, final long address) {
@@ -103,7 +101,6 @@ public final class RecordDescriptor {
     /**
      * Reads the chain of a record.
      *
-     * @param address      of the header.
      * @param segmentState {@link Crc32c#stateOf(long)} of the segment id.
      * @return the chain, not masked.
      */
@@ -123,12 +120,7 @@ public final class RecordDescriptor {
         return chainAt(address, segmentState) == expected && UnsafeApi.getInt(address + FLOOR_LAG_OFFSET) >= 0;
     }
 
-    /**
-     * Does the payload match its CRC? The length must have been checked.
-     *
-     * @param address of the header.
-     * @return true if it does.
-     */
+    /** Does the payload match its CRC? The length must have been checked. */
     public static boolean isPayloadValid(final long address) {
         final int length = UnsafeApi.getInt(address) - HEADER_LENGTH;
         return Crc32c.compute(address + HEADER_LENGTH, length) == UnsafeApi.getInt(address + PAYLOAD_CRC_OFFSET);
@@ -137,7 +129,6 @@ public final class RecordDescriptor {
     /**
      * Is the length one that a record could have here?
      *
-     * @param length    as read.
      * @param available bytes up to the end of the record area.
      * @return true if a record of that length fits.
      */
@@ -145,12 +136,7 @@ public final class RecordDescriptor {
         return length >= HEADER_LENGTH && length <= available;
     }
 
-    /**
-     * The name of a type, for people.
-     *
-     * @param type of a record.
-     * @return its name.
-     */
+    /** The name of a type, for people. */
     public static String typeName(final int type) {
         return switch (type) {
             case COMMAND -> "COMMAND";

@@ -168,83 +168,44 @@ public final class SegmentDescriptor {
     private SegmentDescriptor() {
     }
 
-    /**
-     * Bytes of records per entry of the sparse index.
-     *
-     * @param segmentBytes length of the segment.
-     * @return the stride.
-     */
+    /** Bytes of records per entry of the sparse index. */
     public static int stride(final int segmentBytes) {
         return Math.max(PAGE_LENGTH, segmentBytes / 4096);
     }
 
-    /**
-     * How many entries the sparse index of a segment can hold.
-     *
-     * @param segmentBytes length of the segment.
-     * @return the bound.
-     */
+    /** How many entries the sparse index of a segment can hold. */
     public static int sparseMax(final int segmentBytes) {
         return segmentBytes / stride(segmentBytes);
     }
 
-    /**
-     * The room a footer takes at the end of a segment, in whole pages.
-     *
-     * @param segmentBytes length of the segment.
-     * @return in bytes.
-     */
+    /** The room a footer takes at the end of a segment, in whole pages. */
     public static int footerLength(final int segmentBytes) {
         final int length = FOOTER_FIXED_LENGTH + sparseMax(segmentBytes) * 8 + TERMS_MAX * 16 + CONFIGURATIONS_MAX * 16;
         return length + PAGE_LENGTH - 1 & -PAGE_LENGTH;
     }
 
-    /**
-     * The longest payload that fits an empty segment.
-     *
-     * @param segmentBytes length of the segment.
-     * @return in bytes.
-     */
+    /** The longest payload that fits an empty segment. */
     public static int payloadMax(final int segmentBytes) {
         return segmentBytes - RECORDS_OFFSET - footerLength(segmentBytes) - RecordDescriptor.HEADER_LENGTH;
     }
 
-    /**
-     * Closes a sector with its CRC.
-     *
-     * @param address of the sector.
-     */
+    /** Closes a sector with its CRC. */
     public static void sealSector(final long address) {
         UnsafeApi.putInt(address + SECTOR_CRC_OFFSET, Crc32c.compute(address, SECTOR_CRC_OFFSET));
     }
 
-    /**
-     * Does a sector match its CRC?
-     *
-     * @param address of the sector.
-     * @return true if it does.
-     */
+    /** Does a sector match its CRC? */
     public static boolean isSectorValid(final long address) {
         return UnsafeApi.getInt(address + SECTOR_CRC_OFFSET) == Crc32c.compute(address, SECTOR_CRC_OFFSET);
     }
 
-    /**
-     * Is this a valid header of a version that this code reads?
-     *
-     * @param address of the header page.
-     * @return true if it is.
-     */
+    /** Is this a valid header of a version that this code reads? */
     public static boolean isHeaderValid(final long address) {
         final int version = UnsafeApi.getInt(address + VERSION_OFFSET);
         return UnsafeApi.getLong(address) == MAGIC && version >= VERSION_WITHOUT_END_MARKS && version <= VERSION && isSectorValid(address);
     }
 
-    /**
-     * Is this a header of a version that this code does not know?
-     *
-     * @param address of the header page.
-     * @return true if it is.
-     */
+    /** Is this a header of a version that this code does not know? */
     public static boolean isNewer(final long address) {
         return UnsafeApi.getLong(address) == MAGIC && UnsafeApi.getInt(address + VERSION_OFFSET) > VERSION && isSectorValid(address);
     }
@@ -252,13 +213,7 @@ public final class SegmentDescriptor {
     /**
      * Writes the fields of a mark; its sector must be zero beyond them.
      *
-     * @param address    of the mark's sector.
-     * @param segmentId  of the segment.
-     * @param sequence   of the mark.
-     * @param generation of the log.
      * @param lastIndex  that this force covers.
-     * @param lastTerm   of that entry.
-     * @param chain      of that entry.
      * @param end        offset behind that entry.
      */
     public static void putMark(
@@ -284,11 +239,6 @@ public final class SegmentDescriptor {
     /**
      * Is this a mark of that segment? A member whose last records are damaged lets its log end where the mark says, so that has to lie within the
      * records' room: what does not was not written by a log, and counts as no mark.
-     *
-     * @param address   of the mark's sector.
-     * @param segmentId of the segment.
-     * @param limit     where the records' room of the segment ends.
-     * @return true if it is valid.
      */
     public static boolean isMarkValid(final long address, final long segmentId, final int limit) {
         final int end = UnsafeApi.getInt(address + MARK_END_OFFSET);
@@ -299,8 +249,6 @@ public final class SegmentDescriptor {
     /**
      * The CRC of a footer: all its bytes but the CRC itself.
      *
-     * @param address      of the footer.
-     * @param footerLength in bytes.
      * @return CRC32C.
      */
     public static int footerCrc(final long address, final int footerLength) {
@@ -315,8 +263,6 @@ public final class SegmentDescriptor {
      * @param segment      address of the segment.
      * @param limit        where the records' room ends and the footer begins.
      * @param footerLength in bytes.
-     * @param segmentId    of the segment.
-     * @return true if it is.
      */
     public static boolean isFooterValid(final long segment, final int limit, final int footerLength, final long segmentId) {
         final long footer = segment + limit;
@@ -328,8 +274,6 @@ public final class SegmentDescriptor {
      *
      * @param footer       address of the footer.
      * @param footerLength in bytes.
-     * @param segmentId    of the segment.
-     * @return true if it is.
      */
     public static boolean isFooterIntact(final long footer, final int footerLength, final long segmentId) {
         return UnsafeApi.getLong(footer) == FOOTER_MAGIC &&
@@ -370,8 +314,6 @@ public final class SegmentDescriptor {
     /**
      * The offset of the first byte that is not zero.
      *
-     * @param address of the range.
-     * @param length  in bytes.
      * @return offset from {@code address}, {@code length} if all are zero.
      */
     public static int firstNonZero(final long address, final int length) {

@@ -6,21 +6,12 @@ package io.cairn.bench.cli;
 public final class BenchException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * States what is wrong.
-     *
-     * @param message one line.
-     */
+    /** States what is wrong. */
     public BenchException(final String message) {
         super(message);
     }
 
-    /**
-     * States what is wrong, and keeps the cause for the debugger.
-     *
-     * @param message one line.
-     * @param cause   of it.
-     */
+    /** States what is wrong, and keeps the cause for the debugger. */
     public BenchException(final String message, final Throwable cause) {
         super(message, cause);
     }

@@ -94,11 +94,7 @@ public final class CommandLines {
         }
     }
 
-    /**
-     * A fresh command line.
-     *
-     * @return ready to execute.
-     */
+    /** A fresh command line. */
     public static CommandLine create() {
         final IParameterExceptionHandler onUsage = (ex, args) -> {
             final CommandLine command = ex.getCommandLine();

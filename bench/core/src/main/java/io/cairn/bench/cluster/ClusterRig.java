@@ -8,11 +8,7 @@ import org.agrona.concurrent.YieldingIdleStrategy;
  * A cluster that was started for a measurement, and a client of it. One thread.
  */
 public interface ClusterRig extends AutoCloseable {
-    /**
-     * The client of the generator's thread; its work is done by whoever polls one of its clients.
-     *
-     * @return the client, connected.
-     */
+    /** The client of the generator's thread; its work is done by whoever polls one of its clients. */
     CairnClient client();
 
     /**
@@ -23,11 +19,7 @@ public interface ClusterRig extends AutoCloseable {
     /** From now on the generator's thread calls {@link #doWork()} without pause, or members have threads that do not rest. */
     void wake();
 
-    /**
-     * Gives members their turn where they have no thread.
-     *
-     * @return amount of work.
-     */
+    /** Gives members their turn where they have no thread. */
     int doWork();
 
     /**

@@ -61,11 +61,8 @@ public final class InvokedCluster implements ClusterRig {
      *
      * @param directory      gets a directory for each member.
      * @param settings       of every member; the threading mode is invoker whatever they say.
-     * @param members        their number.
      * @param isSharedMemory over Aeron IPC instead of UDP.
      * @param isSecondThread members run on a thread of their own, together.
-     * @param inFlightMax    of the client.
-     * @param mtuLength      of the client's datagrams.
      * @param secretFile     holds the secret of the cluster; null for none.
      * @return resting.
      */

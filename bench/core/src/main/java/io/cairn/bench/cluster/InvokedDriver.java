@@ -38,11 +38,7 @@ public final class InvokedDriver implements AutoCloseable {
         invoker = driver.sharedAgentInvoker();
     }
 
-    /**
-     * Where clients find it.
-     *
-     * @return its directory.
-     */
+    /** Where clients find it. */
     public Path directory() {
         return Path.of(driver.aeronDirectoryName());
     }

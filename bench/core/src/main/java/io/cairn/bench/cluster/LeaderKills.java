@@ -71,12 +71,9 @@ public final class LeaderKills {
     /**
      * What is to be measured.
      *
-     * @param members   of the cluster.
      * @param kills     of leaders, for each signal and number of stores.
-     * @param signals   that leaders get.
      * @param stores    numbers of stores that write.
      * @param directory gets the members' data.
-     * @param arguments of {@code node}.
      * @param seed      of the moments of the kills.
      */
     public record Plan(int members, int kills, List<Signal> signals, List<Integer> stores, Path directory, List<String> arguments, long seed) {
@@ -85,9 +82,7 @@ public final class LeaderKills {
     /**
      * The leaders that were lost in the same way.
      *
-     * @param signal that each of them got.
-     * @param stores that wrote.
-     * @param kills  one for each leader.
+     * @param kills one for each leader.
      */
     public record Series(Signal signal, int stores, List<Kill> kills) {
     }
@@ -105,7 +100,6 @@ public final class LeaderKills {
     /**
      * Nothing happens yet.
      *
-     * @param plan     what to do.
      * @param progress is told how far it is.
      */
     public LeaderKills(final Plan plan, final Consumer<String> progress) {

@@ -38,7 +38,6 @@ public final class Links {
      * All links are whole.
      *
      * @param file    that says it; made anew.
-     * @param members of the cluster.
      * @param port    of the first member, ten for each.
      */
     public Links(final Path file, final int members, final int port) {
@@ -57,12 +56,7 @@ public final class Links {
         }
     }
 
-    /**
-     * What makes a member's process obey.
-     *
-     * @param id of the member.
-     * @return flags of its JVM.
-     */
+    /** What makes a member's process obey. */
     public List<String> flags(final int id) {
         return List.of(
             "-D" + Configuration.SEND_CHANNEL_ENDPOINT_SUPPLIER_PROP_NAME + "=" + LossyEndpoint.class.getName(),
@@ -75,8 +69,6 @@ public final class Links {
     /**
      * From now on packets get lost.
      *
-     * @param from    who sends.
-     * @param to      who is to receive.
      * @param percent of the packets, {@link #CUT} for all.
      */
     public void lose(final int from, final int to, final int percent) {

@@ -38,10 +38,8 @@ public final class MemberProcess implements AutoCloseable {
     /**
      * A member that is not started yet.
      *
-     * @param id        of the member.
      * @param members   all of them, as {@code node --members} takes them.
      * @param directory gets the member's data and what it prints.
-     * @param arguments further ones of {@code node}.
      * @param jvmFlags  besides those that Cairn needs.
      */
     public MemberProcess(final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags) {
@@ -65,23 +63,15 @@ public final class MemberProcess implements AutoCloseable {
     /**
      * A blank member that waits to be added to a cluster.
      *
-     * @param id        of the member.
      * @param members   all of them, the new one included.
      * @param directory gets the member's data and what it prints.
-     * @param arguments further ones of {@code node}.
      * @return not started yet.
      */
     static MemberProcess joining(final int id, final String members, final Path directory, final List<String> arguments) {
         return new MemberProcess(id, members, directory, arguments, NODE_FLAGS, false);
     }
 
-    /**
-     * Where a member has its data.
-     *
-     * @param directory of all of them.
-     * @param id        of the member.
-     * @return its data directory.
-     */
+    /** Where a member has its data. */
     public static Path dataDirectory(final Path directory, final int id) {
         return directory.resolve("member-" + id);
     }
@@ -89,8 +79,6 @@ public final class MemberProcess implements AutoCloseable {
     /**
      * The command that runs a class in a new JVM with this one's class path and module flags.
      *
-     * @param jvmFlags  further flags.
-     * @param mainClass the program.
      * @return a new list, to which arguments can be added.
      */
     public static List<String> javaCommand(final List<String> jvmFlags, final String mainClass) {
@@ -106,7 +94,6 @@ public final class MemberProcess implements AutoCloseable {
     /**
      * Starts another command of {@code cairn}.
      *
-     * @param arguments of it.
      * @return the process; its standard error is lost.
      * @throws IOException when it cannot be started.
      */
@@ -116,11 +103,7 @@ public final class MemberProcess implements AutoCloseable {
         return new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     }
 
-    /**
-     * The number of the member.
-     *
-     * @return its id.
-     */
+    /** The number of the member. */
     public int id() {
         return id;
     }
@@ -137,11 +120,7 @@ public final class MemberProcess implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits until the member takes clients.
-     *
-     * @param timeoutNs how long.
-     */
+    /** Waits until the member takes clients. */
     public void awaitReady(final long timeoutNs) {
         final long deadlineNs = System.nanoTime() + timeoutNs;
         while (!isReady()) {
@@ -198,11 +177,7 @@ public final class MemberProcess implements AutoCloseable {
         return isPaused && isAlive();
     }
 
-    /**
-     * How it ended.
-     *
-     * @return the exit code.
-     */
+    /** How it ended. */
     public int exitCode() {
         return process.exitValue();
     }

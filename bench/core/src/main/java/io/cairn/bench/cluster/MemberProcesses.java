@@ -70,12 +70,7 @@ public final class MemberProcesses implements AutoCloseable {
         return addresses;
     }
 
-    /**
-     * Where a member keeps its data.
-     *
-     * @param id of the member.
-     * @return its data directory.
-     */
+    /** Where a member keeps its data. */
     public Path dataDirectory(final int id) {
         return MemberProcess.dataDirectory(directory, id);
     }
@@ -83,7 +78,6 @@ public final class MemberProcesses implements AutoCloseable {
     /**
      * Starts members.
      *
-     * @param count     of them.
      * @param directory gets their data and what they print.
      * @param arguments of {@code node} besides those that say who they are.
      * @param jvmFlags  of each process; empty for those that the launcher gives a node.

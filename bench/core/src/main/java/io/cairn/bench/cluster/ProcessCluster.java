@@ -39,9 +39,6 @@ public final class ProcessCluster implements ClusterRig {
      * Starts members, waits until they take clients, connects.
      *
      * @param directory   gets a directory for each member.
-     * @param settings    of every member.
-     * @param members     their number.
-     * @param inFlightMax of the client.
      * @param secretFile  holds the secret of the cluster; null for none.
      * @return resting.
      */

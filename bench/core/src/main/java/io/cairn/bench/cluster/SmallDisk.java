@@ -27,8 +27,6 @@ public final class SmallDisk implements AutoCloseable {
      * Mounts it.
      *
      * @param directory to mount it on; made if missing, and empty afterwards.
-     * @param bytes     that it holds.
-     * @return the disk.
      * @throws IOException where this process may not mount, with the reason.
      */
     public static SmallDisk mount(final Path directory, final long bytes) throws IOException {

@@ -24,7 +24,6 @@ public record Delays(long networkNs, long storeNs) {
      * At the disks, in a local network: a candidate asks, and everybody stores a vote.
      *
      * @param broadcastNs until a candidate has the votes.
-     * @return the delays.
      */
     public static Delays onDisk(final long broadcastNs) {
         final long roundTripNs = Math.min(LAN_ROUND_TRIP_NS, broadcastNs / 2);
@@ -36,7 +35,6 @@ public record Delays(long networkNs, long storeNs) {
      * often wait less often.
      *
      * @param electionNs what an election took there, from a timeout to the first heartbeat, when the first candidate won.
-     * @return the delays.
      */
     public static Delays onThePapersDisks(final long electionNs) {
         final long roundTripNs = Math.min(LAN_ROUND_TRIP_NS, electionNs / 2);
@@ -47,19 +45,12 @@ public record Delays(long networkNs, long storeNs) {
      * On the way, between members far from each other; nobody waits for a disk.
      *
      * @param broadcastNs until a candidate has the votes.
-     * @return the delays.
      */
     public static Delays onTheWay(final long broadcastNs) {
         return new Delays(broadcastNs / 2, 0);
     }
 
-    /**
-     * One of many that are about as long.
-     *
-     * @param aboutNs mean.
-     * @param random  draws it.
-     * @return nanoseconds.
-     */
+    /** One of many that are about as long. */
     static long draw(final long aboutNs, final Random random) {
         return (long) (aboutNs * (1 - SPREAD + 2 * SPREAD * random.nextDouble()));
     }

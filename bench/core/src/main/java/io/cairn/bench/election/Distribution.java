@@ -42,21 +42,12 @@ public final class Distribution {
         return sortedNs.length;
     }
 
-    /**
-     * Trials that took longer than anybody watched.
-     *
-     * @return their number.
-     */
+    /** Trials that took longer than anybody watched. */
     public int cutOff() {
         return (int) Arrays.stream(sortedNs).filter(this::isLimit).count();
     }
 
-    /**
-     * Whether a figure is only known to be at least so much.
-     *
-     * @param valueNs of this distribution.
-     * @return true at the limit.
-     */
+    /** Whether a figure is only known to be at least so much. */
     public boolean isLimit(final double valueNs) {
         return valueNs >= limitNs;
     }
@@ -65,18 +56,12 @@ public final class Distribution {
      * The time within which a share of the trials was over.
      *
      * @param percent 0 for the shortest trial, 100 for the longest.
-     * @return nanoseconds.
      */
     public long percentileNs(final double percent) {
         final int rank = (int) Math.ceil(percent / 100 * sortedNs.length);
         return sortedNs[Math.max(0, Math.min(sortedNs.length, rank) - 1)];
     }
 
-    /**
-     * The mean.
-     *
-     * @return nanoseconds.
-     */
     public double meanNs() {
         return Arrays.stream(sortedNs).average().orElseThrow();
     }
@@ -106,11 +91,7 @@ public final class Distribution {
         return points;
     }
 
-    /**
-     * As in a document.
-     *
-     * @return a new map.
-     */
+    /** As in a document. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         for (int i = 0; i < NAMES.size(); i++) {

@@ -20,13 +20,6 @@ public final class ElectionPage {
         this.facts = facts;
     }
 
-    /**
-     * Renders the page.
-     *
-     * @param series what was measured.
-     * @param facts  how and where, by name.
-     * @return the whole page.
-     */
     public static String render(final List<ElectionSeries> series, final Map<String, Object> facts) {
         return new ElectionPage(series, facts).page();
     }

@@ -7,18 +7,12 @@ import java.util.Map;
 /**
  * Trials alike, and what came of them.
  *
- * @param range      of the election timeouts.
- * @param isPreVote  whether members asked first.
  * @param isEngine   on real engines; otherwise on virtual time.
  * @param leaderless from the death of a leader until all others have heard another.
  * @param silent     from the death of a leader until a write of a client is acknowledged; null on virtual time, where there is none.
  */
 public record ElectionSeries(TimeoutRange range, boolean isPreVote, boolean isEngine, Distribution leaderless, Distribution silent) {
-    /**
-     * As in a document.
-     *
-     * @return a new map.
-     */
+    /** As in a document. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("timeoutMs", range.label());

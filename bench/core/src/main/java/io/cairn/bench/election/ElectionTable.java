@@ -62,7 +62,6 @@ public final class ElectionTable {
     /**
      * One figure.
      *
-     * @param nanos  to show.
      * @param of     what it belongs to, or null for the paper's.
      * @param isMean a mean is a lower bound where any trial was cut off.
      * @return milliseconds, with {@code >} in front of a lower bound.

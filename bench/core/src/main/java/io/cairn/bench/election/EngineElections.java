@@ -49,12 +49,7 @@ public final class EngineElections implements AutoCloseable {
      * Launches the members.
      *
      * @param directory gets a directory for each.
-     * @param range     of the election timeouts.
-     * @param isPreVote whether members ask first.
-     * @param delays    of the messages.
      * @param limitNs   after which a trial is cut off.
-     * @param seed      of delays and moments.
-     * @return ready for trials.
      */
     public static EngineElections launch(
         final Path directory, final TimeoutRange range, final boolean isPreVote, final Delays delays, final long limitNs, final long seed) {

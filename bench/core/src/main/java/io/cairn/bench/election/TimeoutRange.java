@@ -80,35 +80,22 @@ public enum TimeoutRange {
      * In which panel it is drawn: the upper one varies the randomness, the lower one the shortest timeout.
      *
      * @param isUpper which is asked for.
-     * @return whether it is there.
      */
     public boolean isInPanel(final boolean isUpper) {
         return isUpper == isOfRandomness || this == FROM_150_TO_300;
     }
 
-    /**
-     * Shortest timeout.
-     *
-     * @return in nanoseconds.
-     */
+    /** Shortest timeout. */
     public long minNs() {
         return TimeUnit.MILLISECONDS.toNanos(minMs);
     }
 
-    /**
-     * Longest timeout.
-     *
-     * @return in nanoseconds.
-     */
+    /** Longest timeout. */
     public long maxNs() {
         return TimeUnit.MILLISECONDS.toNanos(maxMs);
     }
 
-    /**
-     * Half the shortest timeout, as in the paper.
-     *
-     * @return in nanoseconds.
-     */
+    /** Half the shortest timeout, as in the paper. */
     public long heartbeatNs() {
         return minNs() / 2;
     }

@@ -21,10 +21,7 @@ public final class VirtualElections {
     /**
      * A series of trials alike.
      *
-     * @param range     of the election timeouts.
-     * @param isPreVote whether members ask first.
-     * @param delays    of network and disks.
-     * @param limitNs   after which a trial is cut off.
+     * @param limitNs after which a trial is cut off.
      */
     public VirtualElections(final TimeoutRange range, final boolean isPreVote, final Delays delays, final long limitNs) {
         this.range = range;
@@ -37,7 +34,6 @@ public final class VirtualElections {
      * Kills leaders.
      *
      * @param trials above zero.
-     * @param seed   of all that is drawn.
      * @return from the death of a leader until all others have heard another.
      */
     public Distribution run(final int trials, final long seed) {

@@ -16,18 +16,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/**
- * An engine on a real directory, opened for a benchmark. Owned by the thread that drives the load.
- *
- * @param openNs how long the launch took.
- */
+/** An engine on a real directory, opened for a benchmark. Owned by the thread that drives the load. */
 public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoCloseable {
     /**
      * Opens an engine, and waits until it has applied its log.
      *
-     * @param directory of the data.
-     * @param settings  what differs from the profile.
-     * @return ready for commands.
+     * @param settings what differs from the profile.
      */
     public static EmbeddedEngine open(final Path directory, final EngineSettings settings) {
         final EngineContext context = settings.context(directory);
@@ -39,7 +33,6 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
     /**
      * Restores a backup and opens it.
      *
-     * @param backup    directory with copies.
      * @param directory new, for log and snapshots too.
      * @param settings  what differs from the profile.
      * @return as {@link #digest}.
@@ -55,7 +48,6 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
     /**
      * A target of its own client.
      *
-     * @param bytes     of keys and values.
      * @param keys      number of keys loaded or to be loaded.
      * @param batchSize puts in one command.
      * @return the target; close it before the engine.
@@ -64,11 +56,7 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
         return new EmbeddedTarget(engine.newClient(), bytes, keys, inFlightMax(), batchSize);
     }
 
-    /**
-     * Commands of one client that may be in flight.
-     *
-     * @return their number.
-     */
+    /** Commands of one client that may be in flight. */
     public int inFlightMax() {
         return (int) configuration().integer(ConfigKeys.CLIENT_INFLIGHT_MAX);
     }
@@ -92,20 +80,12 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
         return engine.digest(false).value();
     }
 
-    /**
-     * Name of the profile.
-     *
-     * @return the name.
-     */
+    /** Name of the profile. */
     public String profile() {
         return configuration().profileName();
     }
 
-    /**
-     * What an acknowledgement promises.
-     *
-     * @return the level.
-     */
+    /** What an acknowledgement promises. */
     public Durability durability() {
         return configuration().choice(ConfigKeys.DURABILITY, Durability.class);
     }
@@ -123,20 +103,12 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
         };
     }
 
-    /**
-     * Which threads run the agents.
-     *
-     * @return the mode.
-     */
+    /** Which threads run the agents. */
     public ThreadingMode threading() {
         return engine.threadingMode();
     }
 
-    /**
-     * Settings that do not come from the registry or the profile, and what a reader of a report wants to know in any case.
-     *
-     * @return by name.
-     */
+    /** Settings that do not come from the registry or the profile, and what a reader of a report wants to know in any case. */
     public Map<String, Object> describe() {
         final Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("threading", threading().name());

@@ -55,7 +55,6 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
      * Takes over a client.
      *
      * @param client      used by this target alone.
-     * @param bytes       of keys and values.
      * @param keys        number of keys that are loaded; inserts go on behind them.
      * @param inFlightMax slots are below this.
      * @param batchSize   puts in one command; above 1 each put becomes an atomic batch.

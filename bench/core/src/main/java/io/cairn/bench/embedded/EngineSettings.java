@@ -15,9 +15,6 @@ import java.util.Map;
 /**
  * How an engine is to be opened; null leaves a choice to the profile.
  *
- * @param profile    name of a shipped profile.
- * @param durability what an acknowledgement promises.
- * @param threading  which threads run the agents.
  * @param overrides  further keys of the configuration, by name.
  * @param file       a configuration file on top of the profile.
  */

@@ -50,7 +50,6 @@ public final class AeronFloor implements AutoCloseable {
      * Connects both ways.
      *
      * @param driver       of the directory, run by this thread.
-     * @param directory    of the driver.
      * @param channelThere of the first half of the trip.
      * @param channelBack  of the second.
      * @param messageBytes length of the message, at least 8.
@@ -100,11 +99,7 @@ public final class AeronFloor implements AutoCloseable {
         return result > 0;
     }
 
-    /**
-     * Plays ping-pong on the calling thread. A quarter of the time goes to warming up and is not recorded.
-     *
-     * @param durationNs how long.
-     */
+    /** Plays ping-pong on the calling thread. A quarter of the time goes to warming up and is not recorded. */
     public void measure(final long durationNs) {
         deadlineNs = System.nanoTime() + PATIENCE_NS;
         while (!there.isConnected() || !back.isConnected()) {

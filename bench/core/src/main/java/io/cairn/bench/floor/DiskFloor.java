@@ -19,7 +19,6 @@ public final class DiskFloor {
     /**
      * Writes a file, forces it after each stretch, deletes it.
      *
-     * @param directory    on the disk in question.
      * @param lengthBytes  how much to write; whole pieces of 1 MiB are written, at least one.
      * @param stretchBytes forced after each so many bytes.
      * @return bytes per second, the forces included.

@@ -92,7 +92,6 @@ public final class ForceFloor implements AutoCloseable {
     /**
      * Forces records by every method in turn, and records how long each took.
      *
-     * @param forcesEach records for each method.
      * @throws IOException if writing or forcing fails.
      */
     public void measure(final int forcesEach) throws IOException {
@@ -150,7 +149,6 @@ public final class ForceFloor implements AutoCloseable {
     /**
      * What was measured for a method.
      *
-     * @param method one of the ways.
      * @return nanoseconds.
      */
     public Histogram histogram(final Method method) {

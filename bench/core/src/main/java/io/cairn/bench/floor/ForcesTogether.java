@@ -44,8 +44,6 @@ public final class ForcesTogether implements AutoCloseable {
     /**
      * Forces records, all threads at once for each.
      *
-     * @param method how.
-     * @param forces of each thread.
      * @throws IOException if a force fails.
      */
     public void measure(final ForceFloor.Method method, final int forces) throws IOException {
@@ -125,11 +123,7 @@ public final class ForcesTogether implements AutoCloseable {
         return histogram;
     }
 
-    /**
-     * How many force at once.
-     *
-     * @return threads.
-     */
+    /** How many force at once. */
     public int threads() {
         return floors.size();
     }

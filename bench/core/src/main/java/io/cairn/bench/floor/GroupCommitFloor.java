@@ -32,10 +32,6 @@ public final class GroupCommitFloor implements AutoCloseable {
     /**
      * Prepares a temporary file.
      *
-     * @param directory   on the disk in question.
-     * @param recordBytes of every record.
-     * @param rate        records per second.
-     * @param durationNs  of each run.
      * @throws IOException if the file cannot be written.
      */
     public GroupCommitFloor(final Path directory, final int recordBytes, final long rate, final long durationNs) throws IOException {

@@ -33,11 +33,7 @@ public final class JitterMeter implements IdleWatch {
         this.clock = clock;
     }
 
-    /**
-     * Spins on the calling thread and adds what it sees.
-     *
-     * @param durationNs how long.
-     */
+    /** Spins on the calling thread and adds what it sees. */
     public void measure(final long durationNs) {
         skip();
         final long startNs = previousNs;
@@ -84,11 +80,7 @@ public final class JitterMeter implements IdleWatch {
         return histogram;
     }
 
-    /**
-     * Gaps longer than 100 µs for each second measured.
-     *
-     * @return gaps per second.
-     */
+    /** Gaps longer than 100 µs for each second measured. */
     public double hiccupsPerSecond() {
         return measuredNs == 0 ? 0 : hiccups * 1e9 / measuredNs;
     }

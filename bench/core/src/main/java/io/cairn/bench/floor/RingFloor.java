@@ -43,11 +43,7 @@ public final class RingFloor {
         return new OneToOneRingBuffer(new UnsafeBuffer(ByteBuffer.allocateDirect(RING_BYTES + RingBufferDescriptor.TRAILER_LENGTH)));
     }
 
-    /**
-     * Starts the other thread, plays ping-pong on the calling one, and joins. A quarter of the time goes to warming up and is not recorded.
-     *
-     * @param durationNs how long.
-     */
+    /** Starts the other thread, plays ping-pong on the calling one, and joins. A quarter of the time goes to warming up and is not recorded. */
     public void measure(final long durationNs) {
         besideEcho(() -> {
             pingPong(durationNs / WARM_UP_DIVISOR, false);
@@ -58,9 +54,6 @@ public final class RingFloor {
     /**
      * The same at a fixed rate, each round trip timed from the moment at which it was due: what an open loop would see of an engine that takes no
      * time at all, on a machine that keeps one or the other of two busy threads waiting.
-     *
-     * @param ratePerSecond round trips a second.
-     * @param durationNs    how long.
      */
     public void measureAtRate(final long ratePerSecond, final long durationNs) {
         besideEcho(() -> due(NANOS_PER_SECOND / ratePerSecond, durationNs));

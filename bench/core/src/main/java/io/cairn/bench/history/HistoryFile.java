@@ -47,7 +47,6 @@ public final class HistoryFile {
     /**
      * Reads a history.
      *
-     * @param text lines.
      * @return its operations, in the order of the lines.
      * @throws IOException              when it cannot be read.
      * @throws IllegalArgumentException when a line is no operation, with its number.
@@ -177,7 +176,6 @@ public final class HistoryFile {
     /**
      * One operation as fields.
      *
-     * @param operation any.
      * @return what {@link #line} writes.
      */
     public static Map<String, Object> fields(final Operation operation) {
@@ -213,7 +211,6 @@ public final class HistoryFile {
     /**
      * One operation as a line.
      *
-     * @param operation any.
      * @return JSON without a line feed.
      */
     public static String line(final Operation operation) {

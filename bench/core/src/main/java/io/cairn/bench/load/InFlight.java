@@ -60,7 +60,6 @@ final class InFlight implements Target.Completions {
      * Offers the next operation, or again the one that met back pressure.
      *
      * @param fromNs the time that its latency counts from, if this is its first offer.
-     * @return whether the target accepted it.
      */
     boolean offer(final long fromNs) {
         if (!isPending) {

@@ -45,12 +45,7 @@ public final class KeyBytes {
         }
     }
 
-    /**
-     * A bijection of 64 bits whose outputs look random (the finaliser of SplitMix64).
-     *
-     * @param value any number.
-     * @return the mixed number.
-     */
+    /** A bijection of 64 bits whose outputs look random (the finaliser of SplitMix64). */
     public static long mix(final long value) {
         long z = value + 0x9E3779B97F4A7C15L;
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
@@ -84,20 +79,12 @@ public final class KeyBytes {
         return value;
     }
 
-    /**
-     * Length of every key.
-     *
-     * @return in bytes.
-     */
+    /** Length of every key. */
     public int keyBytes() {
         return key.capacity();
     }
 
-    /**
-     * Length of every value.
-     *
-     * @return in bytes.
-     */
+    /** Length of every value. */
     public int valueBytes() {
         return value.capacity();
     }

@@ -23,7 +23,6 @@ public final class KeyChooser {
          * Reads the name as a person writes it.
          *
          * @param name in any case.
-         * @return the distribution.
          */
         public static Distribution parse(final String name) {
             for (final Distribution distribution : values()) {
@@ -55,9 +54,7 @@ public final class KeyChooser {
     /**
      * Draws a sequence.
      *
-     * @param distribution how keys are drawn.
      * @param keys         number of keys, at least 1.
-     * @param seed         same seed, same sequence.
      * @return a chooser at the start of its sequence.
      */
     public static KeyChooser draw(final Distribution distribution, final int keys, final long seed) {

@@ -24,11 +24,7 @@ public final class LatencyRecorder {
         }
     }
 
-    /**
-     * A histogram of the shape used everywhere in this package: nanoseconds, three digits, fixed size.
-     *
-     * @return an empty histogram.
-     */
+    /** A histogram of the shape used everywhere in this package: nanoseconds, three digits, fixed size. */
     public static Histogram newHistogram() {
         return new Histogram(1, HIGHEST_NS, DIGITS);
     }

@@ -26,7 +26,6 @@ public final class LoadOperation {
      * The name of an operation as it appears in reports.
      *
      * @param operation one of the constants of this class.
-     * @return its lower-case name.
      */
     public static String name(final int operation) {
         return NAMES.get(operation);

@@ -30,7 +30,6 @@ public final class LoadSession {
     /**
      * Wires a session.
      *
-     * @param target      what is driven.
      * @param inFlightMax operations the target takes in flight.
      */
     public LoadSession(final Target target, final int inFlightMax) {
@@ -40,7 +39,6 @@ public final class LoadSession {
     /**
      * Wires a session whose thread is watched while it makes the load.
      *
-     * @param target      what is driven.
      * @param inFlightMax operations the target takes in flight.
      * @param watch       sees every turn; null for none.
      * @param idle        what the thread does while nothing is due and nothing has been answered. One that spins takes a core from members that
@@ -53,15 +51,7 @@ public final class LoadSession {
         this.idle = idle;
     }
 
-    /**
-     * Sends at a fixed rate; see {@link OpenLoop}.
-     *
-     * @param mix        which operation is next.
-     * @param keys       which key is next.
-     * @param rate       operations per second.
-     * @param durationNs how long.
-     * @return what was seen.
-     */
+    /** Sends at a fixed rate; see {@link OpenLoop}. */
     public PhaseOutcome open(final OperationMix mix, final KeyChooser keys, final long rate, final long durationNs) {
         final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
         prepare();
@@ -73,12 +63,7 @@ public final class LoadSession {
      * Sends at a fixed rate for as long as something else goes on, which is asked about once in a millisecond; its time is part of the latency. What
      * is recorded was due meanwhile.
      *
-     * @param mix           which operation is next.
-     * @param keys          which key is next.
-     * @param rate          operations per second.
-     * @param durationNsMax how long at most.
-     * @param isGoingOn     asked on the calling thread, for the first time before anything is sent.
-     * @return what was seen.
+     * @param isGoingOn asked on the calling thread, for the first time before anything is sent.
      */
     public PhaseOutcome openWhile(
         final OperationMix mix, final KeyChooser keys, final long rate, final long durationNsMax, final BooleanSupplier isGoingOn) {
@@ -104,12 +89,7 @@ public final class LoadSession {
     /**
      * Keeps a window in flight; see {@link ClosedLoop}.
      *
-     * @param mix           which operation is next.
-     * @param keys          which key is next.
-     * @param window        operations in flight; no more than the target takes are used.
-     * @param durationNs    how long at most.
-     * @param operationsMax how many at most.
-     * @return what was seen.
+     * @param window operations in flight; no more than the target takes are used.
      */
     public PhaseOutcome closed(
         final OperationMix mix, final KeyChooser keys, final int window, final long durationNs, final long operationsMax) {

@@ -19,7 +19,6 @@ public final class OperationMix {
      * Always the same operation.
      *
      * @param operation one of {@link LoadOperation}.
-     * @return the mix.
      */
     public static OperationMix only(final int operation) {
         return new OperationMix(new byte[] {(byte) operation});
@@ -30,7 +29,6 @@ public final class OperationMix {
      *
      * @param weights one weight for each operation, by its number; at least one above 0.
      * @param seed    same seed, same sequence.
-     * @return the mix.
      */
     public static OperationMix weighted(final double[] weights, final long seed) {
         double sum = 0;

@@ -10,7 +10,6 @@ import java.util.Map;
  *
  * @param histograms       latencies in nanoseconds by {@link LoadOperation}; copies.
  * @param failed           answers that were errors.
- * @param tally            counters of the generator.
  * @param allocatedBytes   bytes allocated on the Java heap during the phase, by name of the thread.
  */
 public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally tally, Map<String, Long> allocatedBytes) {
@@ -18,7 +17,6 @@ public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally t
      * Latencies of one operation.
      *
      * @param operation one of {@link LoadOperation}.
-     * @return its histogram.
      */
     public Histogram histogram(final int operation) {
         return histograms.get(operation);

@@ -27,20 +27,12 @@ public final class PhaseTally {
         sendDelayNsMax = 0;
     }
 
-    /**
-     * Operations accepted by the target.
-     *
-     * @return their number.
-     */
+    /** Operations accepted by the target. */
     public long sent() {
         return sent;
     }
 
-    /**
-     * Operations answered, errors included.
-     *
-     * @return their number.
-     */
+    /** Operations answered, errors included. */
     public long completed() {
         return completed;
     }
@@ -54,47 +46,27 @@ public final class PhaseTally {
         return unanswered;
     }
 
-    /**
-     * Operations that met back pressure at least once.
-     *
-     * @return their number.
-     */
+    /** Operations that met back pressure at least once. */
     public long backPressured() {
         return backPressured;
     }
 
-    /**
-     * Offers refused by back pressure, every repetition counted.
-     *
-     * @return their number.
-     */
+    /** Offers refused by back pressure, every repetition counted. */
     public long backPressureRetries() {
         return backPressureRetries;
     }
 
-    /**
-     * Longest time by which an operation was accepted later than intended; 0 in a closed loop.
-     *
-     * @return nanoseconds.
-     */
+    /** Longest time by which an operation was accepted later than intended; 0 in a closed loop. */
     public long sendDelayNsMax() {
         return sendDelayNsMax;
     }
 
-    /**
-     * Time from the start to the last answer.
-     *
-     * @return nanoseconds.
-     */
+    /** Time from the start to the last answer. */
     public long elapsedNs() {
         return lastCompletionNs - startNs;
     }
 
-    /**
-     * Answers per second over {@link #elapsedNs}.
-     *
-     * @return the rate achieved.
-     */
+    /** Answers per second over {@link #elapsedNs}. */
     public double achievedRate() {
         return elapsedNs() <= 0 ? 0 : completed * 1e9 / elapsedNs();
     }

@@ -30,8 +30,6 @@ public interface Target {
     /**
      * Gives the target a turn and hands over answers that have arrived.
      *
-     * @param completions is told of each answer.
-     * @param limit       most answers to hand over.
      * @return number of answers handed over.
      */
     int poll(Completions completions, int limit);

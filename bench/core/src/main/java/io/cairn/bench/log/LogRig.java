@@ -49,7 +49,6 @@ public final class LogRig implements AutoCloseable {
      * Opens a log.
      *
      * @param directory     of its own, empty.
-     * @param payloadBytes  of every record.
      * @param segmentsAhead prepared ahead of the appender, and kept for reuse.
      */
     public LogRig(final Path directory, final int payloadBytes, final int segmentsAhead) {
@@ -126,7 +125,6 @@ public final class LogRig implements AutoCloseable {
     /**
      * Appends records as fast as they go.
      *
-     * @param records how many.
      * @return nanoseconds from the first to the last append.
      */
     public long append(final long records) {
@@ -196,20 +194,12 @@ public final class LogRig implements AutoCloseable {
         return stalls;
     }
 
-    /**
-     * How the log is forced.
-     *
-     * @return name of the method.
-     */
+    /** How the log is forced. */
     public static String forceMethod() {
         return FORCE_METHOD.name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * Length of a segment.
-     *
-     * @return bytes.
-     */
+    /** Length of a segment. */
     public static int segmentBytes() {
         return SEGMENT_BYTES;
     }

@@ -65,11 +65,7 @@ public class BTreeBenchmark {
         return state.put(state.chooser.next());
     }
 
-    /**
-     * Reads.
-     *
-     * @return length of the value.
-     */
+    /** Reads. */
     @Benchmark
     public int get() {
         final int length = state.tree.get(state.bytes.key(state.chooser.next()), 0, TreeState.KEY_BYTES, value, 0, TreeState.VALUE_BYTES);

@@ -39,11 +39,6 @@ public class CodecBenchmark {
         encodePut();
     }
 
-    /**
-     * Encodes.
-     *
-     * @return length of the command.
-     */
     @Benchmark
     public int encodePut() {
         number = number + 1 & 0xFFFF;

@@ -36,11 +36,7 @@ public class Crc32cBenchmark {
         }
     }
 
-    /**
-     * One checksum.
-     *
-     * @return the checksum.
-     */
+    /** One checksum. */
     @Benchmark
     public int crc32c() {
         return Crc32c.compute(buffer, 0, lengthBytes);

@@ -47,11 +47,6 @@ public class FreezeBenchmark {
         state.close();
     }
 
-    /**
-     * Freezes.
-     *
-     * @return the frozen version.
-     */
     @Benchmark
     public FrozenRoot freeze() {
         return state.tables.freeze();

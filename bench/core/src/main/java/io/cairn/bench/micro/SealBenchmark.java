@@ -47,11 +47,6 @@ public class SealBenchmark {
         seal();
     }
 
-    /**
-     * Seals.
-     *
-     * @return true.
-     */
     @Benchmark
     public boolean seal() {
         final boolean isKeyed = sender.control().isKeyed(1);
@@ -59,11 +54,7 @@ public class SealBenchmark {
         return isKeyed;
     }
 
-    /**
-     * Judges; the message is good again since it is not taken.
-     *
-     * @return true.
-     */
+    /** Judges; the message is good again since it is not taken. */
     @Benchmark
     public boolean judge() {
         return receiver.isGood(receiver.control(), message, 0, AuthenticatedStream.SEAL_LENGTH + lengthBytes, null, 0, 0);

@@ -69,8 +69,6 @@ public record Document(
     /**
      * Reads what {@link #toJson} wrote.
      *
-     * @param value as read by {@link Json#read}.
-     * @return the document.
      * @throws IllegalArgumentException if it is no benchmark document, or of a newer version.
      */
     public static Document fromJson(final Object value) {
@@ -113,12 +111,7 @@ public record Document(
             more);
     }
 
-    /**
-     * The same with one more finding, in front of the others.
-     *
-     * @param finding a sentence.
-     * @return a new document.
-     */
+    /** The same with one more finding, in front of the others. */
     public Document found(final String finding) {
         final Map<String, Object> fields = new LinkedHashMap<>(more);
         fields.put("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());

@@ -15,7 +15,6 @@ public final class Figures {
     /**
      * A time.
      *
-     * @param nanos nanoseconds.
      * @return such as {@code 1.25 µs}.
      */
     public static String nanos(final double nanos) {
@@ -32,7 +31,6 @@ public final class Figures {
     /**
      * A size.
      *
-     * @param bytes bytes.
      * @return such as {@code 64.0 MiB}.
      */
     public static String bytes(final double bytes) {
@@ -48,7 +46,6 @@ public final class Figures {
     /**
      * A count or a rate.
      *
-     * @param value whole number.
      * @return such as {@code 1,000,000}.
      */
     public static String count(final double value) {

@@ -6,9 +6,7 @@ import java.util.Map;
 /**
  * What the machine itself needs for something, measured in the same run.
  *
- * @param name    one of the constants below.
- * @param latency distribution.
- * @param more    further fields of the JSON, by name.
+ * @param more further fields of the JSON, by name.
  */
 public record Floor(String name, Latency latency, Map<String, Object> more) {
     /** Two threads, two rings, there and back. */
@@ -28,11 +26,7 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
     /** The thread that made the load kept from running, while it did. */
     public static final String JITTER_UNDER_LOAD = "jitterUnderLoad";
 
-    /**
-     * A name for tables and charts.
-     *
-     * @return what was measured, in words.
-     */
+    /** A name for tables and charts. */
     public String label() {
         return switch (name) {
             case RING_ROUND_TRIP -> "ring round trip";
@@ -47,11 +41,7 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
         };
     }
 
-    /**
-     * As in a document.
-     *
-     * @return a new map.
-     */
+    /** As in a document. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = latency.toJson();
         json.putAll(more);
@@ -59,13 +49,7 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
         return json;
     }
 
-    /**
-     * Reads what {@link #toJson} wrote.
-     *
-     * @param name of the floor.
-     * @param json its value.
-     * @return the floor.
-     */
+    /** Reads what {@link #toJson} wrote. */
     public static Floor fromJson(final String name, final Map<String, Object> json) {
         final Map<String, Object> more = new LinkedHashMap<>(json);
         more.keySet().removeAll(Latency.KEYS);

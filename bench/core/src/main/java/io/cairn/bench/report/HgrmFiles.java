@@ -29,7 +29,6 @@ public final class HgrmFiles {
      *
      * @param file       of the first series.
      * @param histograms of nanoseconds, by name of the series, in their order.
-     * @return the files written.
      * @throws IOException if one cannot be written.
      */
     public static List<Path> write(final Path file, final Map<String, Histogram> histograms) throws IOException {

@@ -28,7 +28,6 @@ public final class HtmlReport {
      *
      * @param documents at least one.
      * @param names     one for each document, such as its file's name; shown only when there are several.
-     * @return the whole page.
      */
     public static String render(final List<Document> documents, final List<String> names) {
         return new HtmlReport(documents, names).page();

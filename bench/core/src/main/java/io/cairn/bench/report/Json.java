@@ -37,8 +37,6 @@ public final class Json {
     /**
      * Reads one document.
      *
-     * @param text JSON.
-     * @return the value.
      * @throws IllegalArgumentException with the position, if the text is not JSON.
      */
     public static Object read(final String text) {
@@ -88,7 +86,6 @@ public final class Json {
     /**
      * Writes a document, indented. Fractions have at most six decimal places; values of other types are written as strings.
      *
-     * @param value the document.
      * @return JSON text that ends with a line feed.
      */
     public static String write(final Object value) {
@@ -98,7 +95,6 @@ public final class Json {
     /**
      * Writes a document on one line.
      *
-     * @param value the document.
      * @return JSON text without a line feed, safe inside an HTML script element.
      */
     public static String writeCompact(final Object value) {

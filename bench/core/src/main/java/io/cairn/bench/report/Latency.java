@@ -11,12 +11,6 @@ import java.util.Map;
 /**
  * A distribution reduced to what reports show: six percentiles in nanoseconds, and the curve between them for the chart.
  *
- * @param p50   median.
- * @param p90   90th percentile.
- * @param p99   99th percentile.
- * @param p999  99.9th percentile.
- * @param p9999 99.99th percentile.
- * @param max   longest.
  * @param curve points of {percentile, nanoseconds}, ascending; may be empty.
  */
 public record Latency(long p50, long p90, long p99, long p999, long p9999, long max, List<List<Number>> curve) {
@@ -77,9 +71,7 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
     /**
      * Reads what {@link #toJson} wrote.
      *
-     * @param json  the six figures.
      * @param curve the points, or null.
-     * @return the distribution.
      * @throws IllegalArgumentException if a figure is missing.
      */
     public static Latency fromJson(final Map<String, Object> json, final Object curve) {

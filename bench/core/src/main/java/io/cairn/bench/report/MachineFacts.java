@@ -25,7 +25,6 @@ public final class MachineFacts {
      * Looks at the machine.
      *
      * @param directory whose file system is of interest, or null.
-     * @return facts by name.
      */
     public static Map<String, Object> of(final Path directory) {
         final Map<String, Object> facts = new LinkedHashMap<>();
@@ -46,7 +45,6 @@ public final class MachineFacts {
     /**
      * Type of the file system under a directory.
      *
-     * @param directory that exists.
      * @return such as {@code ext4}.
      */
     public static String fileSystem(final Path directory) {

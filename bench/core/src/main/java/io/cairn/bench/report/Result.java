@@ -12,7 +12,6 @@ import java.util.TreeMap;
  * @param mode                        {@code open} or {@code closed}, or what a micro benchmark measured.
  * @param rate                        operations per second that were asked for; null in a closed loop.
  * @param achievedRate                operations per second that were answered.
- * @param count                       operations recorded.
  * @param latency                     distribution, or null where none was recorded.
  * @param allocatedBytesPerOperation  bytes on the Java heap, all threads together; null where it was not measured.
  * @param more                        further fields of the JSON, by name.
@@ -50,11 +49,7 @@ public record Result(
         return label.toString();
     }
 
-    /**
-     * Whether this is a score of a micro benchmark: a time or a rate with an error, no distribution of single operations.
-     *
-     * @return true for a score.
-     */
+    /** Whether this is a score of a micro benchmark: a time or a rate with an error, no distribution of single operations. */
     public boolean isScored() {
         return more.get("score") instanceof Number;
     }
@@ -82,7 +77,6 @@ public record Result(
      * As in a document.
      *
      * @param isWithCurve whether the points of the chart are included.
-     * @return a new map.
      */
     public Map<String, Object> toJson(final boolean isWithCurve) {
         final Map<String, Object> json = new LinkedHashMap<>();
@@ -104,7 +98,6 @@ public record Result(
      * Reads what {@link #toJson} wrote.
      *
      * @param json one item of {@code results}.
-     * @return the series.
      */
     public static Result fromJson(final Map<String, Object> json) {
         final Map<String, Object> more = new LinkedHashMap<>(json);

@@ -6,20 +6,13 @@ import java.util.TreeMap;
 import java.util.function.DoubleFunction;
 import java.util.stream.DoubleStream;
 
-/**
- * One figure over several runs.
- *
- * @param median of the runs.
- * @param min    the lowest run.
- * @param max    the highest run.
- */
+/** One figure over several runs. */
 public record Spread(double median, double min, double max) {
     /**
      * Summarises runs.
      *
      * @param runs   of one series, at least one.
      * @param figure {@link Summary#RATE}, one of {@link Latency#KEYS}, or a numeric field of {@link Result#more}.
-     * @return median and range.
      */
     public static Spread of(final List<Result> runs, final String figure) {
         return of(runs.stream().mapToDouble(run -> value(run, figure)));

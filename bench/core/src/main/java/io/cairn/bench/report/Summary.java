@@ -18,7 +18,6 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
     /**
      * Summarises runs; a series is found again by its {@link Result#key}.
      *
-     * @param runs results of each run.
      * @return one summary for each series, in the order of the first run.
      */
     public static List<Summary> of(final List<List<Result>> runs) {

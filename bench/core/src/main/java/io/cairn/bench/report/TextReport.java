@@ -26,7 +26,6 @@ public final class TextReport {
     /**
      * Renders one document.
      *
-     * @param document what was measured.
      * @return lines, each ended by a line feed.
      */
     public static String render(final Document document) {
@@ -37,7 +36,6 @@ public final class TextReport {
      * Renders several documents against the first: each series of the first with the same series of the others under it, and their ratio.
      *
      * @param documents at least two.
-     * @param names     one for each.
      * @return lines, each ended by a line feed.
      */
     public static String compare(final List<Document> documents, final List<String> names) {

@@ -47,11 +47,9 @@ public final class Nemesis {
      * Does nothing until {@link #run}.
      *
      * @param members all of the cluster.
-     * @param links   between them.
      * @param disk    of one member, that can be filled; null where there is none.
      * @param diskOf  whose it is.
      * @param kinds   of harm to draw from.
-     * @param seed    of everything that is drawn.
      * @param isOver  true when harm must end.
      */
     public Nemesis(

@@ -56,14 +56,9 @@ public final class Torture {
     /**
      * What is to be done.
      *
-     * @param members    of the cluster.
      * @param clients    at the same time.
-     * @param durationNs of the harm.
      * @param seed       of harm and clients; threads and the machine add chances of their own.
      * @param directory  gets data and output of the members.
-     * @param arguments  of {@code cairn node}.
-     * @param jvmFlags   of the members.
-     * @param faults     to draw from.
      */
     public record Plan(
         int members,
@@ -80,8 +75,6 @@ public final class Torture {
      * What came of it.
      *
      * @param findings         what is wrong, one line each; empty where all is well.
-     * @param history          of all clients.
-     * @param verdict          on it.
      * @param harm             done, by kind.
      * @param skipped          kinds of harm that cannot be done here, with the reasons.
      * @param longestSilenceNs the longest time in which one client had no answer.
@@ -96,33 +89,18 @@ public final class Torture {
         long longestSilenceNs,
         String digest) {
 
-        /**
-         * Operations with an outcome.
-         *
-         * @param outcome of them.
-         * @return their number.
-         */
+        /** Operations with an outcome. */
         public long count(final Outcome outcome) {
             return history.stream().filter(operation -> outcome == operation.outcome()).count();
         }
     }
 
-    /**
-     * Prepares.
-     *
-     * @param plan     of it.
-     * @param progress told what is going on.
-     */
+    /** Prepares. */
     public Torture(final Plan plan, final Consumer<String> progress) {
         this.plan = plan;
         this.progress = progress;
     }
 
-    /**
-     * Does it.
-     *
-     * @return what came of it.
-     */
     public Report run() {
         final int diskOf = (int) Math.floorMod(plan.seed(), (long) plan.members());
         final SmallDisk disk = mount(diskOf);

@@ -5,7 +5,6 @@ import java.util.List;
 /**
  * What became of one setting. Immutable.
  *
- * @param question that was asked.
  * @param value    that the setting has from now on.
  * @param evidence for each value that was tried, the present one first; empty where nothing was.
  */
@@ -13,9 +12,7 @@ public record Decision(Question question, String value, List<Evidence> evidence)
     /**
      * Compares each value with the best so far. One replaces it only where it is clearly better, so what is as fast and comes first wins.
      *
-     * @param question that was asked.
      * @param evidence for each value, the present one first.
-     * @return the outcome.
      */
     public static Decision of(final Question question, final List<Evidence> evidence) {
         Evidence best = evidence.get(0);
@@ -27,21 +24,12 @@ public record Decision(Question question, String value, List<Evidence> evidence)
         return new Decision(question, best.value(), evidence);
     }
 
-    /**
-     * Leaves a setting that nothing was tried for.
-     *
-     * @param question that was not asked.
-     * @return the present value.
-     */
+    /** Leaves a setting that nothing was tried for. */
     public static Decision untried(final Question question) {
         return new Decision(question, question.present(), List.of());
     }
 
-    /**
-     * Whether the setting is another one than before.
-     *
-     * @return true if it was changed.
-     */
+    /** Whether the setting is another one than before. */
     public boolean isChanged() {
         return !value.equals(question.present());
     }

@@ -50,19 +50,14 @@ public final class EngineTurns implements TuneRun.Turns {
         /**
          * A turn begins.
          *
-         * @param question that is asked.
-         * @param value    whose turn it is.
-         * @param run      0 for the warm-up.
+         * @param run 0 for the warm-up.
          */
         void onTurn(Question question, String value, int run);
 
         /**
          * A recorded turn has ended.
          *
-         * @param question that is asked.
-         * @param value    whose turn it was.
-         * @param run      from 1.
-         * @param outcome  of the load.
+         * @param run from 1.
          */
         void onOutcome(Question question, String value, int run, PhaseOutcome outcome);
     }
@@ -70,11 +65,8 @@ public final class EngineTurns implements TuneRun.Turns {
     /**
      * Prepares the turns.
      *
-     * @param plan       of the load.
      * @param profile    that all engines start from.
-     * @param durability of all engines.
      * @param place      an empty directory on the disk in question.
-     * @param listener   hears of every turn.
      */
     public EngineTurns(
         final TunePlan plan, final String profile, final Durability durability, final Path place, final Listener listener) {

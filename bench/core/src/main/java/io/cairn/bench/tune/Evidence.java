@@ -9,16 +9,13 @@ import java.util.function.ToLongFunction;
 /**
  * All turns of one value. Immutable.
  *
- * @param value   that was tried.
  * @param samples one for each turn, at least one.
  */
 public record Evidence(String value, List<Sample> samples) {
     /**
      * One figure over the turns.
      *
-     * @param median  the middle one; of an even number, halfway between the two in the middle.
-     * @param lowest  of all turns.
-     * @param highest of all turns.
+     * @param median the middle one; of an even number, halfway between the two in the middle.
      */
     public record Range(long median, long lowest, long highest) {
         static Range of(final List<Sample> samples, final ToLongFunction<Sample> figure) {

@@ -7,7 +7,6 @@ import java.util.List;
 /**
  * One setting and what is to be tried for it. Immutable.
  *
- * @param key        of the setting.
  * @param values     the present one, then the others, those that cost less first; the present one alone where nothing is to be tried.
  * @param valueBytes of the values that are put meanwhile.
  * @param remark     what a reader should know besides, a sentence; empty for nothing.
@@ -25,7 +24,6 @@ public record Question(ConfigKey key, List<String> values, int valueBytes, Strin
     /**
      * The same with nothing to try.
      *
-     * @param reason why.
      * @return another question.
      */
     public Question closed(final String reason) {

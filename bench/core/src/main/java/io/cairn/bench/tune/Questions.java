@@ -41,8 +41,6 @@ public final class Questions {
     /**
      * All settings, in the order in which they are tried.
      *
-     * @param configuration to start from.
-     * @param plan          of the load.
      * @param cores         that the process may use.
      * @return one question each; some with nothing to try, and the reason.
      */

@@ -3,7 +3,6 @@ package io.cairn.bench.tune;
 /**
  * What one turn of one value has shown.
  *
- * @param p50Ns median latency.
  * @param p99Ns 99th percentile of it.
  * @param cores that the engine took: processor time for each time that went by, without the thread that makes the load.
  */

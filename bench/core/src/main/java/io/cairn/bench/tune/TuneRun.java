@@ -23,8 +23,6 @@ public final class TuneRun {
         /**
          * Runs an engine under load.
          *
-         * @param question that is asked.
-         * @param value    whose turn it is.
          * @param settings all of them, by name, with this value.
          * @param run      0 for the warm-up, from 1 for what counts.
          * @return what was seen; null for the warm-up.
@@ -35,8 +33,7 @@ public final class TuneRun {
     /**
      * Prepares a run.
      *
-     * @param runs  recorded turns of each value.
-     * @param turns measures.
+     * @param runs recorded turns of each value.
      */
     public TuneRun(final int runs, final Turns turns) {
         this.runs = runs;

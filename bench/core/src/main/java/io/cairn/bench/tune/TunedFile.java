@@ -18,7 +18,6 @@ public final class TunedFile {
      *
      * @param head       lines about machine, disk and command.
      * @param profile    that the settings stand on.
-     * @param durability that they were measured at.
      * @param decisions  in the order of the file.
      * @return lines, each ended by a line feed.
      */

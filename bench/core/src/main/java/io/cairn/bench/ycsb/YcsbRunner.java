@@ -38,13 +38,7 @@ public final class YcsbRunner {
         "updateproportion=0", "requestdistribution=zipfian", "hdrhistogram.percentiles=50,90,99,99.9,99.99"));
     private long records;
 
-    /**
-     * Prepares the runs.
-     *
-     * @param directory of the engine's data.
-     * @param settings  of the engine.
-     * @param threads   of YCSB's client.
-     */
+    /** Prepares the runs. */
     public YcsbRunner(final Path directory, final EngineSettings settings, final long threads) {
         this.directory = directory;
         set("threadcount", threads);

@@ -40,7 +40,6 @@ final class KeyValueState {
      * Stores a value.
      *
      * @param source holds the key and right behind it the value.
-     * @param offset of the key.
      */
     void put(final DirectBuffer source, final int offset) {
         // The first bytes of a key are random already.

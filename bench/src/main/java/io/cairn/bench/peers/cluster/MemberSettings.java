@@ -16,8 +16,6 @@ import java.util.Map;
  * @param directory           gets a directory for each member.
  * @param isForced            whether a majority has forced a command before it is answered.
  * @param keys                that may be in the state.
- * @param keyBytes            of every key.
- * @param valueBytes          of every value.
  * @param inFlightMax         commands that the client may leave unanswered.
  */
 record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, int valueBytes, int inFlightMax) {

@@ -53,7 +53,6 @@ final class SnapshotPhase {
     /**
      * Launches members, fills them, and measures.
      *
-     * @param launcher starts members.
      * @return what was seen; throws where a put failed or not every member wrote its snapshot.
      */
     Result measure(final Function<MemberSettings, Members> launcher) {

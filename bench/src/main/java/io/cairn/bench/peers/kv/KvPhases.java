@@ -21,10 +21,8 @@ final class KvPhases {
     /**
      * Runs the phases of one turn. Reads are the same whatever is forced, so they are measured once.
      *
-     * @param turn    whose turn it is.
      * @param single  puts one key with each operation.
      * @param batches puts a batch with each operation.
-     * @return one result for each phase.
      */
     static List<Result> measure(final Turn turn, final LoadSession single, final LoadSession batches) {
         final List<Result> results = new ArrayList<>();
@@ -39,13 +37,7 @@ final class KvPhases {
         return results;
     }
 
-    /**
-     * Reads from a state that was pinned before, on the caller's thread with everybody.
-     *
-     * @param turn whose turn it is.
-     * @param view reads the pinned state.
-     * @return one result for each phase.
-     */
+    /** Reads from a state that was pinned before, on the caller's thread with everybody. */
     static List<Result> measureView(final Turn turn, final LoadSession view) {
         return List.of(
             turn.closed(view, "get from a pinned view", LoadOperation.GET, 1),

@@ -14,7 +14,6 @@ interface Store {
     /**
      * Opens or creates it; everything it has to say about itself is in {@link #configuration}.
      *
-     * @param directory of its own.
      * @param isForced  whether {@link #put} and {@link #commit} return only when a loss of power takes nothing back.
      * @throws Exception if it cannot be opened.
      */

@@ -83,7 +83,6 @@ final class Arguments {
     /**
      * Bytes as a word.
      *
-     * @param bytes that were typed.
      * @return what {@link #bytes} turns into the same.
      */
     static String text(final byte[] bytes) {
@@ -102,7 +101,6 @@ final class Arguments {
      * The bytes of a word.
      *
      * @param word or a part of one.
-     * @return what was typed.
      */
     static byte[] bytes(final String word) {
         if (isText(word)) {
@@ -151,8 +149,6 @@ final class Arguments {
     /**
      * The file of that name.
      *
-     * @param word as it was typed.
-     * @return the path.
      * @throws CliFailure where Java cannot name the file.
      */
     static Path path(final String word) {

@@ -68,7 +68,6 @@ final class BatchLine {
      * Reads a line.
      *
      * @param line          without its end.
-     * @param valueBytesMax longest value.
      * @return the line; answered already where it is wrong by itself.
      */
     static BatchLine parse(final byte[] line, final int valueBytesMax) {
@@ -164,15 +163,7 @@ final class BatchLine {
         state = State.QUEUED;
     }
 
-    /**
-     * Take the engine's answer.
-     *
-     * @param status of the reply.
-     * @param index  of the reply.
-     * @param buffer of the body.
-     * @param offset of the body.
-     * @param length of the body.
-     */
+    /** Take the engine's answer. */
     void onReply(final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {
         if (takesSerialOnly && (isWrongByItself || status == ApplyStatus.UNKNOWN_TABLE)) {
             state = State.ANSWERED;

@@ -44,12 +44,7 @@ final class ByteLines implements AutoCloseable {
     private Runnable beforeWaiting = () -> {
     };
 
-    /**
-     * Over a stream, which is read ahead and closed with this.
-     *
-     * @param source of the lines.
-     * @param ends   how they end.
-     */
+    /** Over a stream, which is read ahead and closed with this. */
     ByteLines(final InputStream source, final Ends ends) {
         this.source = source;
         this.ends = ends;

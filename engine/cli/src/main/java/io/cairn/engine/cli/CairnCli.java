@@ -27,11 +27,7 @@ public final class CairnCli {
     private CairnCli() {
     }
 
-    /**
-     * Run and exit.
-     *
-     * @param arguments of the command line.
-     */
+    /** Run and exit. */
     public static void main(final String[] arguments) {
         final OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_BYTES);
         final Console console = new Console(System.in, out, System.err, isTerminal(STANDARD_ERROR));
@@ -60,13 +56,7 @@ public final class CairnCli {
         }
     }
 
-    /**
-     * Run without exiting.
-     *
-     * @param console   to write to.
-     * @param arguments of the command line.
-     * @return the exit code.
-     */
+    /** Run without exiting. */
     static int run(final Console console, final String... arguments) {
         int code;
         EventLines.hide();

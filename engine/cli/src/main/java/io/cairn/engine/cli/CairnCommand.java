@@ -37,11 +37,7 @@ public final class CairnCommand {
         this.console = console;
     }
 
-    /**
-     * Where to write.
-     *
-     * @return the console.
-     */
+    /** Where to write. */
     public Console console() {
         return console;
     }

@@ -44,8 +44,6 @@ final class Cells {
     /**
      * Takes a line.
      *
-     * @param source of it.
-     * @param offset of it.
      * @param length of it, without its end.
      * @return whether the row is whole; otherwise a cell goes on in the next line.
      */

@@ -192,11 +192,7 @@ final class ClusterConsole implements AutoCloseable {
         return digests;
     }
 
-    /**
-     * Have the leader do something: looked for until there is one that does it, or refuses it for good.
-     *
-     * @return its reply.
-     */
+    /** Have the leader do something: looked for until there is one that does it, or refuses it for good. */
     AdminReply lead(final AdminRequest request) {
         String reason = "no member answers";
         do {

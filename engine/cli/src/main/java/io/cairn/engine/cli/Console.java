@@ -66,11 +66,7 @@ public final class Console {
         }
     }
 
-    /**
-     * Standard input.
-     *
-     * @return the stream.
-     */
+    /** Standard input. */
     public InputStream in() {
         return in;
     }
@@ -85,20 +81,12 @@ public final class Console {
         return bytes;
     }
 
-    /**
-     * Standard output: the result of a command, and nothing else.
-     *
-     * @return the writer.
-     */
+    /** Standard output: the result of a command, and nothing else. */
     public PrintWriter out() {
         return out;
     }
 
-    /**
-     * Standard error: the line of a failure, warnings, and progress.
-     *
-     * @return the writer.
-     */
+    /** Standard error: the line of a failure, warnings, and progress. */
     public PrintWriter err() {
         return err;
     }

@@ -17,7 +17,6 @@ record DirectoryArgument(Path directory, List<String> words) {
      * @param spec        of the command, for a message that shows its usage.
      * @param dataDir     of {@code --data-dir}, or null.
      * @param positionals of the command, or null.
-     * @return the argument.
      */
     static DirectoryArgument of(final CommandSpec spec, final Path dataDir, final List<String> positionals) {
         final List<String> words = positionals == null ? List.of() : positionals;
@@ -34,7 +33,6 @@ record DirectoryArgument(Path directory, List<String> words) {
      * The directory of a room: the one named, or what it has of that name where it is a data directory.
      *
      * @param room such as {@code wal} or {@code snapshots}.
-     * @return the directory.
      * @throws CliFailure if it does not exist, or cannot be looked at.
      */
     Path room(final String room) {

@@ -101,8 +101,6 @@ final class DoctorCommand implements Runnable {
     /**
      * One thing that was examined.
      *
-     * @param check  what.
-     * @param found  as it is.
      * @param advice what to change, null if it is well.
      */
     record Finding(String check, String found, String advice) {

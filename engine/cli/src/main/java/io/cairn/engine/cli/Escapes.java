@@ -41,10 +41,6 @@ final class Escapes {
     /**
      * Reads the escapes of a field.
      *
-     * @param source of the field.
-     * @param offset of the field.
-     * @param length of the field in bytes.
-     * @return what it stands for.
      * @throws IllegalArgumentException when an escape is none; the message says which.
      */
     static byte[] read(final byte[] source, final int offset, final int length) {
@@ -94,14 +90,7 @@ final class Escapes {
             "'" + written.toString(StandardCharsets.UTF_8) + "' is not a valid escape: use \\t, \\n, \\\\ and \\xNN");
     }
 
-    /**
-     * Writes a field.
-     *
-     * @param source of its bytes.
-     * @param offset of the first.
-     * @param length how many.
-     * @param target to append to.
-     */
+    /** Writes a field. */
     static void write(final byte[] source, final int offset, final int length, final ByteArrayOutputStream target) {
         final boolean isText = isUtf8(source, offset, length);
         // At the beginning of a file it would be read as a byte-order mark.
@@ -130,12 +119,7 @@ final class Escapes {
         target.write(letter);
     }
 
-    /**
-     * Writes a field as text.
-     *
-     * @param bytes of the field.
-     * @return the notation.
-     */
+    /** Writes a field as text. */
     static String text(final byte[] bytes) {
         final ByteArrayOutputStream target = new ByteArrayOutputStream(bytes.length + 8);
         write(bytes, 0, bytes.length, target);
@@ -145,9 +129,6 @@ final class Escapes {
     /**
      * Writes the beginning of a field as text, for a message.
      *
-     * @param source of the field.
-     * @param offset of the first byte.
-     * @param length how many there are.
      * @return the notation, with dots where something is left out.
      */
     static String start(final byte[] source, final int offset, final int length) {

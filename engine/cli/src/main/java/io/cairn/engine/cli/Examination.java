@@ -37,8 +37,7 @@ final class Examination {
     /**
      * Prepare to examine.
      *
-     * @param system    where proc and sys are mounted: the root, but for tests.
-     * @param directory whose file system matters.
+     * @param system where proc and sys are mounted: the root, but for tests.
      */
     Examination(final Path system, final Path directory) {
         this.system = system;

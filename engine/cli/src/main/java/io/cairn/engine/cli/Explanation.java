@@ -21,9 +21,6 @@ final class Explanation {
     /**
      * Explain an exception. Those of this house carry a message made for a person; others are named by what happened to which file, or, where nobody
      * foresaw them, by class and place.
-     *
-     * @param error to explain.
-     * @return one line.
      */
     static String of(final Throwable error) {
         final Throwable cause = error instanceof UncheckedIOException ? error.getCause() : error;

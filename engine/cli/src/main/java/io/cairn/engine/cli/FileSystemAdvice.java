@@ -16,11 +16,7 @@ final class FileSystemAdvice {
     private FileSystemAdvice() {
     }
 
-    /**
-     * @param directory on the file system.
-     * @param type      as the system names it.
-     * @return what to change and why; null where all is well.
-     */
+    /** @return what to change and why; null where all is well. */
     static String of(final Path directory, final String type) {
         return switch (type.toLowerCase(Locale.ROOT)) {
             case "tmpfs", "ramfs", "devtmpfs" -> "a directory on a disk: this one is memory, and gone after a restart whatever the durability";

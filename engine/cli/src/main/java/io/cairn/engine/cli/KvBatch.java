@@ -69,10 +69,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     /**
      * Opens the session.
      *
-     * @param node        to send to.
      * @param console     to read from and write to.
-     * @param lineInput   how the lines are written.
-     * @param windowMax   lines in flight.
      * @param sessionName null for none.
      * @param serial      of the first writing line; 0 for the one after the last that took effect.
      */

@@ -36,7 +36,6 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     /**
      * How the lines are written.
      *
-     * @param input   as the command line says.
      * @param escaped in the notation of batch.
      * @param cells   between keys and values, null where nobody says.
      * @param skip    lines to leave out at the beginning.
@@ -74,10 +73,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     /**
      * Opens the file, before anything is made of the data directory.
      *
-     * @param name    of the file; {@code -} for standard input.
-     * @param console to write to.
-     * @param json    the outcome as a document.
-     * @param form    of the lines.
+     * @param name of the file; {@code -} for standard input.
      */
     KvLoad(final String name, final Console console, final boolean json, final Form form) {
         this.name = name;

@@ -21,7 +21,6 @@ final class LineDoubts {
     /**
      * Beside a load.
      *
-     * @param lines      that it reads.
      * @param escaped    in the notation of batch: every byte that is no escape stands for itself.
      * @param mayBeSheet whether nobody has said how cells are written.
      */

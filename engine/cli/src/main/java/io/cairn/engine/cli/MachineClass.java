@@ -24,9 +24,7 @@ final class MachineClass {
     /**
      * Loads a machine's class.
      *
-     * @param className as Java writes it.
      * @param classPath where it is, beside what this program has; may be null.
-     * @return makes machines.
      * @throws CliFailure with what is wrong with the class.
      */
     static Supplier<StateMachine> of(final String className, final String classPath) {

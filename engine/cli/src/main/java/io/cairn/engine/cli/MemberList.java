@@ -19,7 +19,6 @@ final class MemberList {
     /**
      * Read a list.
      *
-     * @param text as it was written.
      * @return endpoints by id, in ascending order.
      * @throws IllegalArgumentException with a sentence for a person.
      */
@@ -42,12 +41,7 @@ final class MemberList {
         return Collections.unmodifiableMap(members);
     }
 
-    /**
-     * Read a member's id.
-     *
-     * @param text as it was written.
-     * @return the id.
-     */
+    /** Read a member's id. */
     static int id(final String text) {
         final int id = number(text);
         if (id < 0 || id >= Membership.MEMBERS_MAX) {
@@ -56,11 +50,7 @@ final class MemberList {
         return id;
     }
 
-    /**
-     * Is this a place where a member can be?
-     *
-     * @param endpoint as it was written.
-     */
+    /** Is this a place where a member can be? */
     static void checkEndpoint(final String endpoint) {
         final int port = Endpoints.port(endpoint);
         if (port < 1 || port > PORT_MAX) {

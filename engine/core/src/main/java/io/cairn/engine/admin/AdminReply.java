@@ -8,7 +8,6 @@ import io.cairn.engine.pipeline.link.MemberStatus;
  * @param code   of the constants.
  * @param status of the member; null where it could not say.
  * @param index  of a digest or of its mark, or of a snapshot.
- * @param digest value.
  * @param text   a sentence for a person: why it was refused, or what keeps the member from its cluster.
  */
 public record AdminReply(int code, MemberStatus status, long index, long digest, String text) {

@@ -7,9 +7,7 @@ import java.util.List;
  *
  * @param operation of the constants.
  * @param member    whom leadership is handed to; −1 for whoever holds most.
- * @param index     entry of a digest.
  * @param force     add members although nobody answers for them.
- * @param edits     of the members.
  */
 public record AdminRequest(int operation, int member, long index, boolean force, List<Edit> edits) {
     /** Who are you, and how far? */
@@ -36,24 +34,15 @@ public record AdminRequest(int operation, int member, long index, boolean force,
      * One edit of the members.
      *
      * @param action   of {@link io.cairn.engine.cluster.membership.MemberChange}.
-     * @param id       of the member.
      * @param endpoint HOST:PORT of a new member; empty otherwise.
      */
     public record Edit(int action, int id, String endpoint) {
     }
 
-    /**
-     * @param operation that needs nothing else.
-     * @return the request.
-     */
     public static AdminRequest of(final int operation) {
         return new AdminRequest(operation, -1, 0, false, List.of());
     }
 
-    /**
-     * @param index of the entry.
-     * @return asks for the digest there.
-     */
     public static AdminRequest digest(final long index) {
         return new AdminRequest(DIGEST, -1, index, false, List.of());
     }
@@ -67,7 +56,6 @@ public record AdminRequest(int operation, int member, long index, boolean force,
     }
 
     /**
-     * @param edits of the members.
      * @param force although nobody answers for a new one.
      * @return asks the leader to change the members.
      */

@@ -76,7 +76,6 @@ final class ConfigValidator {
     /**
      * Refuse what cannot work.
      *
-     * @param configuration to judge.
      * @throws ConfigException on the first contradiction.
      */
     static void refuse(final EffectiveConfiguration configuration) {
@@ -119,8 +118,6 @@ final class ConfigValidator {
     /**
      * Find what is allowed, yet probably not meant.
      *
-     * @param configuration to judge.
-     * @param limits        of the process.
      * @return one line each.
      */
     static List<String> doubts(final EffectiveConfiguration configuration, final ProcessLimits limits) {
@@ -208,7 +205,6 @@ final class ConfigValidator {
     /**
      * Refuse what works on a node of its own and not between members.
      *
-     * @param configuration to judge.
      * @throws ConfigException with the way out.
      */
     static void refuseForMember(final EffectiveConfiguration configuration) {

@@ -12,8 +12,6 @@ final class Spelling {
     /**
      * A question for the end of a message.
      *
-     * @param word  as it was written.
-     * @param words that exist.
      * @return {@code " (did you mean X?)"}, or empty if none is near.
      */
     static String suggestion(final String word, final Collection<String> words) {

@@ -19,7 +19,6 @@ final class WrittenValue {
     /**
      * Reads a value.
      *
-     * @param written as it stands there.
      * @param isText  whether it may hold anything.
      * @return what is meant.
      * @throws IllegalArgumentException with what is wrong and how to write it, to stand behind the value.

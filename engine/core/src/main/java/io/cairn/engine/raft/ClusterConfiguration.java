@@ -21,31 +21,19 @@ public final class ClusterConfiguration {
         this.singleHistoryId = singleHistoryId;
     }
 
-    /**
-     * Members without endpoints: a single node.
-     *
-     * @param membership of the node.
-     * @return the configuration.
-     */
+    /** Members without endpoints: a single node. */
     public static ClusterConfiguration of(final Membership membership) {
         return new ClusterConfiguration(0, membership, new String[Membership.MEMBERS_MAX], FeatureLevel.BASE, 0);
     }
 
-    /**
-     * @param id       a member.
-     * @param endpoint HOST:PORT, the first of its ports.
-     * @return the configuration with it.
-     */
+    /** @param endpoint HOST:PORT, the first of its ports. */
     public ClusterConfiguration withEndpoint(final int id, final String endpoint) {
         final String[] copy = endpoints.clone();
         copy[id] = endpoint;
         return new ClusterConfiguration(clusterId, membership, copy, featureLevel, singleHistoryId);
     }
 
-    /**
-     * @param changed members.
-     * @return the configuration with them, endpoints of those that are no members any more left out.
-     */
+    /** @return the configuration with them, endpoints of those that are no members any more left out. */
     public ClusterConfiguration withMembership(final Membership changed) {
         final String[] copy = endpoints.clone();
         for (int id = 0; id < copy.length; id++) {
@@ -56,26 +44,15 @@ public final class ClusterConfiguration {
         return new ClusterConfiguration(clusterId, changed, copy, featureLevel, singleHistoryId);
     }
 
-    /**
-     * @param id of the cluster.
-     * @return the configuration of that cluster.
-     */
     public ClusterConfiguration withClusterId(final long id) {
         return new ClusterConfiguration(id, membership, endpoints, featureLevel, singleHistoryId);
     }
 
-    /**
-     * @param level a {@link FeatureLevel}.
-     * @return the configuration at that level.
-     */
     public ClusterConfiguration withFeatureLevel(final int level) {
         return new ClusterConfiguration(clusterId, membership, endpoints, level, singleHistoryId);
     }
 
-    /**
-     * @param id of the history of a single node, which has no cluster id.
-     * @return the configuration with it.
-     */
+    /** @param id of the history of a single node, which has no cluster id. */
     public ClusterConfiguration withSingleHistoryId(final long id) {
         return new ClusterConfiguration(clusterId, membership, endpoints, featureLevel, id);
     }
@@ -100,10 +77,7 @@ public final class ClusterConfiguration {
         return membership;
     }
 
-    /**
-     * @param id a member.
-     * @return HOST:PORT, or null where none is known.
-     */
+    /** @return HOST:PORT, or null where none is known. */
     public String endpoint(final int id) {
         return endpoints[id];
     }

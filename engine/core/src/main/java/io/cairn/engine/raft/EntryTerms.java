@@ -20,9 +20,6 @@ public interface EntryTerms {
     /** @return number of entries. */
     int count();
 
-    /**
-     * @param position 0 to {@link #count()} − 1.
-     * @return the term of that entry.
-     */
+    /** @param position 0 to {@link #count()} − 1. */
     long term(int position);
 }

@@ -205,7 +205,6 @@ final class Leader {
     /**
      * AppendEntries for a peer, if one is due.
      *
-     * @param id  of the peer.
      * @param out filled in: entries may follow from {@code logIndex + 1} to {@link RaftCore#sendableIndex()}.
      * @return the highest index that may be sent, 0 for a heartbeat; below zero when nothing is due.
      */

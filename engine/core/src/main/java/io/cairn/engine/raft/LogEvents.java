@@ -59,8 +59,6 @@ public final class LogEvents {
      * The owner appended entries of the message that was answered with {@link Outcome#APPEND}, from {@link #appendFrom()} on; fewer than all of them
      * where the log has no room now.
      *
-     * @param index last index appended.
-     * @param term  of the last entry appended.
      * @param start index of the first entry of that term in the log.
      */
     public void onEntriesAppended(final long index, final long term, final long start) {
@@ -78,8 +76,6 @@ public final class LogEvents {
     /**
      * The owner's log had no room for all entries of a message that was answered with {@link Outcome#APPEND}. It offers the message again, which then
      * counts as news of a leader no more, and which is given up (with {@link Outcome#DONE}) when nothing else is heard of that leader for too long.
-     *
-     * @param message that waits.
      */
     public void onNoRoom(final Message message) {
         follower.onNoRoom(message);
@@ -119,7 +115,6 @@ public final class LogEvents {
      * The suffix is gone, durably.
      *
      * @param lastIndex     last entry left.
-     * @param lastTerm      its term.
      * @param logGeneration of the log from now on.
      */
     public void onTruncated(final long lastIndex, final long lastTerm, final int logGeneration) {
@@ -140,7 +135,6 @@ public final class LogEvents {
      *
      * @param snapshotIndex last entry it includes.
      * @param lastIndex     last entry of the log now; the snapshot's where nothing was kept.
-     * @param lastTerm      term of that.
      * @param logGeneration of the log from now on.
      */
     public void onSnapshotInstalled(final long snapshotIndex, final long lastIndex, final long lastTerm, final int logGeneration) {

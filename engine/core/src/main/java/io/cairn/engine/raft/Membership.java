@@ -65,7 +65,6 @@ public final class Membership {
      * A settled membership.
      *
      * @param voters ids of the members that vote; at least one, no duplicates.
-     * @return the membership.
      */
     public static Membership of(final int... voters) {
         return new Membership(mask(voters), 0, 0, 0, 0, NO_INCARNATIONS);
@@ -77,7 +76,6 @@ public final class Membership {
      * @param voters   incoming voters, at least one.
      * @param outgoing outgoing voters; empty when the membership is settled.
      * @param learners members that receive the log; none of the incoming voters. One of the outgoing ones becomes a learner when it leaves.
-     * @return the membership.
      */
     public static Membership joint(final int[] voters, final int[] outgoing, final int[] learners) {
         return new Membership(mask(voters), mask(outgoing), mask(learners), 0, 0, NO_INCARNATIONS);
@@ -87,8 +85,6 @@ public final class Membership {
      * Any membership, as it was stored.
      *
      * @param voters         mask of the (incoming) voters.
-     * @param outgoing       mask of the outgoing voters.
-     * @param learners       mask of the learners.
      * @param target         mask of the voters to be, while staging.
      * @param targetLearners mask of the learners to be, while staging.
      * @return the membership, without incarnations.
@@ -115,9 +111,7 @@ public final class Membership {
     /**
      * Name the directory that a member was admitted with.
      *
-     * @param id          of the member.
      * @param incarnation of its directory; 0 for none.
-     * @return the membership with it.
      */
     public Membership withIncarnation(final int id, final long incarnation) {
         final long[] copy = incarnations.clone();
@@ -171,26 +165,16 @@ public final class Membership {
         return target != 0;
     }
 
-    /**
-     * @param id a member.
-     * @return true when it votes, in either half of a joint membership.
-     */
+    /** @return true when it votes, in either half of a joint membership. */
     public boolean isVoter(final int id) {
         return has(voters | outgoing, id);
     }
 
-    /**
-     * @param id a member.
-     * @return true when it receives the log without voting.
-     */
+    /** @return true when it receives the log without voting. */
     public boolean isLearner(final int id) {
         return has(learners & ~outgoing, id);
     }
 
-    /**
-     * @param id a member.
-     * @return true when it is one.
-     */
     public boolean isMember(final int id) {
         return has(members(), id);
     }
@@ -241,10 +225,7 @@ public final class Membership {
         return same;
     }
 
-    /**
-     * @param id a member.
-     * @return the incarnation it was admitted with; 0 for none.
-     */
+    /** @return the incarnation it was admitted with; 0 for none. */
     public long incarnation(final int id) {
         return incarnations[id];
     }

@@ -129,12 +129,7 @@ public final class Message {
         isVerified = flag && type == FETCH_RESPONSE;
     }
 
-    /**
-     * Take over another message's fields.
-     *
-     * @param other to copy.
-     * @return this.
-     */
+    /** Take over another message's fields. */
     public Message copyFrom(final Message other) {
         type = other.type;
         from = other.from;
@@ -152,10 +147,6 @@ public final class Message {
         return this;
     }
 
-    /**
-     * @param type of a message.
-     * @return its name.
-     */
     public static String name(final int type) {
         return switch (type) {
             case PRE_VOTE -> "PreVote";

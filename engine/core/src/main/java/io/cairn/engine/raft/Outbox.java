@@ -103,7 +103,6 @@ final class Outbox {
      * @param peer        addressed.
      * @param acknowledge what {@link Message#APPEND_RESPONSE} says.
      * @param heardRound  read round that its answers carry.
-     * @param out         filled in.
      * @return false when there is none.
      */
     boolean fill(final int peer, final long acknowledge, final long heardRound, final Message out) {

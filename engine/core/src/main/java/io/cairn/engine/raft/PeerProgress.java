@@ -115,7 +115,6 @@ public final class PeerProgress {
     /**
      * What was sent is to take as long as it does at a pace, doubled in each round.
      *
-     * @param length         bytes of it.
      * @param bytesPerSecond of the first round; 0 for none.
      * @param nowNs          monotonic time.
      */

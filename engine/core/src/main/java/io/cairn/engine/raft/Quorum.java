@@ -13,7 +13,6 @@ final class Quorum {
      *
      * @param membership who counts.
      * @param values     what each has reached, by member id.
-     * @return that value.
      */
     long reached(final Membership membership, final long[] values) {
         final long incoming = majority(membership.voters(), values);

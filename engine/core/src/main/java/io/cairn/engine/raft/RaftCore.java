@@ -37,11 +37,7 @@ public final class RaftCore {
     private long sendableIndex;
     private long retryAtNs;
 
-    /**
-     * @param selfId   this member's id, 0 to {@link Membership#MEMBERS_MAX} − 1.
-     * @param settings timeouts and bounds.
-     * @param log      what the owner's log holds.
-     */
+    /** @param selfId this member's id, 0 to {@link Membership#MEMBERS_MAX} − 1. */
     public RaftCore(final int selfId, final RaftSettings settings, final RaftLog log) {
         if (selfId < 0 || selfId >= Membership.MEMBERS_MAX) {
             throw new IllegalArgumentException("member id " + selfId + " is outside 0 to " + (Membership.MEMBERS_MAX - 1));
@@ -64,7 +60,6 @@ public final class RaftCore {
      * @param storedTerm    highest term promised.
      * @param storedVote    member voted for in that term or {@link #NONE}.
      * @param logIndex      last entry of the log (or of the snapshot, when the log is empty); all of it is durable.
-     * @param logTerm       its term.
      * @param commitFloor   highest index known to be committed: what the snapshot includes.
      * @param logGeneration truncation generation of the log.
      * @param nowNs         monotonic time.
@@ -168,7 +163,6 @@ public final class RaftCore {
      * A promise is on stable storage.
      *
      * @param storedTerm its term; a completion of an older promise is ignored.
-     * @param storedVote its vote.
      */
     public void onPromiseStored(final long storedTerm, final int storedVote) {
         if (!state.promisePending || storedTerm != state.term || storedVote != state.vote) {
@@ -225,9 +219,7 @@ public final class RaftCore {
     /**
      * A message that was filled is on its way. One that the network did not take is simply not reported, and stays due.
      *
-     * @param message  as filled.
      * @param lastSent last entry that went with it; its {@code logIndex} where none did.
-     * @param bytes    of the entries.
      */
     public void sent(final Message message, final long lastSent, final long bytes) {
         if (message.type == Message.APPEND) {
@@ -306,23 +298,18 @@ public final class RaftCore {
     /**
      * Hand leadership over (§3.10): no commands are taken until the other stands or the longest election timeout has passed.
      *
-     * @param target who is to lead.
      * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER} or {@link Proposal#NOT_A_VOTER}.
      */
     public int transfer(final int target) {
         return state.isLeader() ? leader.transfer(target) : Proposal.NOT_LEADER;
     }
 
-    /**
-     * @param peer a member.
-     * @return whether it was heard within the longest election timeout; of a leader only.
-     */
+    /** @return whether it was heard within the longest election timeout; of a leader only. */
     public boolean isHeard(final int peer) {
         return leader.isHeard(peer);
     }
 
     /**
-     * @param peer a member.
      * @return whether it is to be sent a snapshot: it needs one, none is on its way, and it is there to take it. Whoever is gone must not keep a
      *     sender from those that are there.
      */
@@ -330,10 +317,7 @@ public final class RaftCore {
         return state.isLeader() && leader.peer(peer).isSnapshotDue() && leader.isHeard(peer);
     }
 
-    /**
-     * @param peer a member.
-     * @return what this member, as leader, knows of it; the same object each time.
-     */
+    /** @return what this member, as leader, knows of it; the same object each time. */
     public PeerProgress peer(final int peer) {
         return leader.peer(peer);
     }

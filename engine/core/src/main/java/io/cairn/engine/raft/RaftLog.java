@@ -48,10 +48,7 @@ public interface RaftLog {
         return NO_FAULT;
     }
 
-    /**
-     * @param index of an entry.
-     * @return {@link #INTACT}, {@link #CORRUPT} or {@link #UNDECIDED}.
-     */
+    /** @return {@link #INTACT}, {@link #CORRUPT} or {@link #UNDECIDED}. */
     default int fault(final long index) {
         return INTACT;
     }
@@ -60,25 +57,18 @@ public interface RaftLog {
      * What identifies a damaged entry when its term is lost: the chain of the last entry of its range. Another log with that chain there holds the
      * same entries up to it.
      *
-     * @param index of a damaged entry.
      * @return the index whose chain is known, 0 when none is.
      */
     default long anchorIndex(final long index) {
         return 0;
     }
 
-    /**
-     * @param index of a damaged entry.
-     * @return the chain at {@link #anchorIndex}, 32 bits.
-     */
+    /** @return the chain at {@link #anchorIndex}, 32 bits. */
     default long anchorChain(final long index) {
         return 0;
     }
 
-    /**
-     * @param index of an entry.
-     * @return its chain, 32 bits; {@link #UNKNOWN} when it is not there or damaged.
-     */
+    /** @return its chain, 32 bits; {@link #UNKNOWN} when it is not there or damaged. */
     default long chainAt(final long index) {
         return UNKNOWN;
     }

@@ -23,7 +23,6 @@ public final class RaftSettings {
      *
      * @param minNs shortest; also how long a vote is refused after a leader was heard (§4.2.3).
      * @param maxNs longest; also how long a leader goes on without hearing a quorum (CheckQuorum, §6.2).
-     * @return this.
      */
     public RaftSettings electionTimeout(final long minNs, final long maxNs) {
         electionTimeoutMinNs = minNs;
@@ -31,10 +30,7 @@ public final class RaftSettings {
         return this;
     }
 
-    /**
-     * @param ns between the heartbeats of a leader that has nothing to say; less than the shortest election timeout.
-     * @return this.
-     */
+    /** @param ns between the heartbeats of a leader that has nothing to say; less than the shortest election timeout. */
     public RaftSettings heartbeat(final long ns) {
         heartbeatNs = ns;
         return this;
@@ -45,7 +41,6 @@ public final class RaftSettings {
      *
      * @param messages at most; a power of two.
      * @param bytes    at most; a single message may be larger.
-     * @return this.
      */
     public RaftSettings inFlight(final int messages, final long bytes) {
         inFlightMessagesMax = messages;
@@ -58,7 +53,6 @@ public final class RaftSettings {
      * fast as the one before: however fast the log grows, one of them catches it.
      *
      * @param bytesPerSecond of records in the first round; 0, as by default, for as fast as they are taken.
-     * @return this.
      */
     public RaftSettings catchUp(final long bytesPerSecond) {
         catchUpBytesPerSecond = bytesPerSecond;
@@ -85,26 +79,19 @@ public final class RaftSettings {
      * member answers the question however it is set itself.
      *
      * @param enabled on by default; the same on every member.
-     * @return this.
      */
     public RaftSettings preVote(final boolean enabled) {
         preVote = enabled;
         return this;
     }
 
-    /**
-     * @param value from which every choice of the core follows; different for each member.
-     * @return this.
-     */
+    /** @param value from which every choice of the core follows; different for each member. */
     public RaftSettings seed(final long value) {
         seed = value;
         return this;
     }
 
-    /**
-     * @param value of the directory of this member, by which the others' configuration may name it; 0 where none is told.
-     * @return this.
-     */
+    /** @param value of the directory of this member, by which the others' configuration may name it; 0 where none is told. */
     public RaftSettings incarnation(final long value) {
         incarnation = value;
         return this;
@@ -114,7 +101,6 @@ public final class RaftSettings {
      * Members that are to lead where they can: another leader hands over to one of them that has caught up (§3.10).
      *
      * @param mask of member ids; 0 for no preference.
-     * @return this.
      */
     public RaftSettings preferredLeaders(final long mask) {
         preferredLeaders = mask;
@@ -127,7 +113,6 @@ public final class RaftSettings {
      * next; followers apply later by as much. Reads wait for nothing more: the round that confirms them carries the news.
      *
      * @param enabled off by default.
-     * @return this.
      */
     public RaftSettings gatherCommits(final boolean enabled) {
         gatherCommits = enabled;

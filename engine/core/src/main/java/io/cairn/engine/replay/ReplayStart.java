@@ -22,11 +22,7 @@ final class ReplayStart {
     private final Path walDirectory;
     private final long firstIndex;
 
-    /**
-     * @param archive      the snapshots.
-     * @param walDirectory for messages.
-     * @param firstIndex   of the log.
-     */
+    /** @param walDirectory for messages. */
     ReplayStart(final SnapshotArchive archive, final Path walDirectory, final long firstIndex) {
         this.archive = archive;
         this.walDirectory = walDirectory;

@@ -14,7 +14,6 @@ final class Readiness {
     /**
      * Is it worth while to let the process go on?
      *
-     * @param samples of its counters.
      * @return null where it is, else why not.
      */
     static String notHealthy(final List<CounterSample> samples) {
@@ -25,7 +24,6 @@ final class Readiness {
     /**
      * Does a command that is sent to it reach a leader?
      *
-     * @param samples of its counters.
      * @return null where it does, else why not.
      */
     static String notReady(final List<CounterSample> samples) {

@@ -9,8 +9,7 @@ public interface Version extends AutoCloseable {
     /**
      * An answer of the state machine.
      *
-     * @param status of the query.
-     * @param body   valid until the next query.
+     * @param body valid until the next query.
      */
     record Answer(int status, DirectBuffer body) {
     }
@@ -28,12 +27,7 @@ public interface Version extends AutoCloseable {
     /** @return last entry that it includes. */
     long index();
 
-    /**
-     * Ask it.
-     *
-     * @param query of the state machine.
-     * @return the answer.
-     */
+    /** Ask it. */
     Answer query(byte[] query);
 
     @Override

@@ -29,7 +29,6 @@ public final class ViewVersion implements Version {
      * For a reader in this process, where another query is cheap: answers start short and grow, so that an open iterator takes little memory.
      *
      * @param view closed with the version.
-     * @return the version.
      */
     public static ViewVersion local(final ReadView view) {
         final ViewVersion version = new ViewVersion(view);

@@ -39,8 +39,6 @@ public final class Bootstrap {
     private ClusterConfiguration founded;
 
     /**
-     * @param selfId      this member.
-     * @param incarnation of its directory.
      * @param list        the members at the first start, with endpoints, all of them voters; this one among them.
      * @param isFounding  whether it was told to found a cluster.
      */
@@ -56,10 +54,7 @@ public final class Bootstrap {
         look();
     }
 
-    /**
-     * @param list of members.
-     * @return a number that is equal wherever the list is.
-     */
+    /** @return a number that is equal wherever the list is. */
     public static long hashOf(final ClusterConfiguration list) {
         long hash = FNV_BASIS;
         for (long rest = list.membership().members(); rest != 0; rest &= rest - 1) {
@@ -72,11 +67,7 @@ public final class Bootstrap {
         return hash;
     }
 
-    /**
-     * Another member said what it is.
-     *
-     * @param introduction heard.
-     */
+    /** Another member said what it is. */
     public void onIntroduction(final Hello introduction) {
         final int from = introduction.from;
         if (from == selfId || from < 0 || from >= Membership.MEMBERS_MAX || introduction.incarnation == 0) {

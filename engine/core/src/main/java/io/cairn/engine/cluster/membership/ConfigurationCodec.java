@@ -44,10 +44,6 @@ public final class ConfigurationCodec {
     private ConfigurationCodec() {
     }
 
-    /**
-     * @param configuration to encode.
-     * @return its bytes.
-     */
     public static byte[] encode(final ClusterConfiguration configuration) {
         final Membership membership = configuration.membership();
         final byte[][] endpoints = new byte[Membership.MEMBERS_MAX][];
@@ -89,20 +85,13 @@ public final class ConfigurationCodec {
         return buffer.byteArray();
     }
 
-    /**
-     * @param bytes as encoded.
-     * @return the configuration.
-     * @throws IllegalArgumentException when the bytes are not one.
-     */
+    /** @throws IllegalArgumentException when the bytes are not one. */
     public static ClusterConfiguration decode(final byte[] bytes) {
         return decode(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
     /**
-     * @param buffer that holds it.
-     * @param start  of its first byte.
      * @param length in bytes.
-     * @return the configuration.
      * @throws IllegalArgumentException when the bytes are not one.
      */
     public static ClusterConfiguration decode(final DirectBuffer buffer, final int start, final int length) {

@@ -34,7 +34,6 @@ public final class MemberChange {
      * One edit.
      *
      * @param action      of the constants above.
-     * @param id          of the member.
      * @param incarnation of its directory where it is new; 0 where that is not known.
      * @return null, or why it cannot be, in a sentence.
      */

@@ -21,8 +21,7 @@ public final class PeerTable {
     /**
      * A member introduced itself.
      *
-     * @param introduction heard.
-     * @param nowNs        monotonic time.
+     * @param nowNs monotonic time.
      */
     public void onIntroduction(final Hello introduction, final long nowNs) {
         final int id = introduction.from;
@@ -38,27 +37,17 @@ public final class PeerTable {
         }
     }
 
-    /**
-     * @param id a member.
-     * @return incarnation it said last; 0 where it was never heard.
-     */
+    /** @return incarnation it said last; 0 where it was never heard. */
     public long incarnation(final int id) {
         return incarnations[id];
     }
 
-    /**
-     * @param id a member.
-     * @return cluster it says it belongs to; 0 for none.
-     */
+    /** @return cluster it says it belongs to; 0 for none. */
     public long clusterId(final int id) {
         return clusterIds[id];
     }
 
-    /**
-     * @param id    a member.
-     * @param level a feature level.
-     * @return true if the member was heard and last advertised a lower level.
-     */
+    /** @return true if the member was heard and last advertised a lower level. */
     public boolean isBelow(final int id, final int level) {
         return incarnations[id] != 0 && featureLevels[id] < level;
     }
@@ -78,16 +67,12 @@ public final class PeerTable {
         return level;
     }
 
-    /**
-     * @param id a member.
-     * @return where it says it is to be found; null where it was never heard or is in shared memory.
-     */
+    /** @return where it says it is to be found; null where it was never heard or is in shared memory. */
     public String endpoint(final int id) {
         return endpoints[id];
     }
 
     /**
-     * @param id    a member.
      * @param nowNs monotonic time.
      * @param forNs how long it must have said the same, and how recently it must have said anything.
      * @return the incarnation that it has been saying all that time; 0 where it has not. Two processes under one id contradict each other for ever.
@@ -98,7 +83,6 @@ public final class PeerTable {
     }
 
     /**
-     * @param id    a member.
      * @param nowNs monotonic time.
      * @param forNs how recently.
      * @return true when it was heard since.

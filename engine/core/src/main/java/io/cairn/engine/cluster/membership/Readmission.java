@@ -23,10 +23,7 @@ public final class Readmission {
     /** Who says what about itself. */
     @FunctionalInterface
     public interface Heard {
-        /**
-         * @param id a member.
-         * @return the incarnation it is of, as it has been saying for a while; 0 where nothing is known.
-         */
+        /** @return the incarnation it is of, as it has been saying for a while; 0 where nothing is known. */
         long incarnation(int id);
     }
 

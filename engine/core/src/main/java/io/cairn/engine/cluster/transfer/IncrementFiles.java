@@ -18,10 +18,7 @@ public final class IncrementFiles {
     private final Path dir;
     private long count;
 
-    /**
-     * @param io  way to the files.
-     * @param dir that holds nothing else under these names.
-     */
+    /** @param dir that holds nothing else under these names. */
     public IncrementFiles(final StorageIo io, final Path dir) {
         this.io = io;
         this.dir = dir;

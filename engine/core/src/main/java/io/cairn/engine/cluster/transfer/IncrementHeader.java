@@ -22,14 +22,11 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * @param baseIndex     it holds what changed behind that entry: it can be applied to a state as of this entry, or of a later one.
  * @param index         last entry that the result includes.
- * @param term          of that entry.
  * @param timestampMs   log time of that entry.
  * @param walChain      the log's chain value at that entry.
  * @param nextTableId   id of the table that is made next.
- * @param digest        of the result.
  * @param lengthBytes   of the increment itself.
  * @param crc           CRC32C of the increment itself.
- * @param machineName   of the state machine.
  * @param configuration members as of that entry.
  * @param tables        that the result has, in the order of ids.
  */
@@ -41,13 +38,7 @@ public record IncrementHeader(
     private static final int VERSION = 1;
     private static final int FIXED_LENGTH = 72;
 
-    /**
-     * A table of the result.
-     *
-     * @param id      of the table.
-     * @param entries in it.
-     * @param name    of the table.
-     */
+    /** A table of the result. */
     public record Table(int id, long entries, String name) {
     }
 
@@ -83,11 +74,7 @@ public record IncrementHeader(
         return offset + 4 + bytes.length;
     }
 
-    /**
-     * @param bytes that came.
-     * @return what they say.
-     * @throws SnapshotException when they make no sense.
-     */
+    /** @throws SnapshotException when they make no sense. */
     static IncrementHeader decode(final byte[] bytes) {
         final UnsafeBuffer buffer = new UnsafeBuffer(bytes);
         if (bytes.length < FIXED_LENGTH || buffer.getInt(0, LITTLE_ENDIAN) != MAGIC || buffer.getInt(4, LITTLE_ENDIAN) != VERSION) {

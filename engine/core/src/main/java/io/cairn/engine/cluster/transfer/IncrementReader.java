@@ -36,11 +36,7 @@ public final class IncrementReader {
     private int entriesLeft;
     private boolean isOver;
 
-    /**
-     * @param header what it is.
-     * @param file   that holds it; stays open.
-     * @param tables of the state.
-     */
+    /** @param file that holds it; stays open. */
     public IncrementReader(final IncrementHeader header, final StorageFile file, final Tables tables) {
         this.header = header;
         this.file = file;

@@ -80,11 +80,7 @@ public final class IncrementWriter implements AutoCloseable {
     private boolean isTooLong;
     private boolean isHandedOut;
 
-    /**
-     * @param files          where it is written.
-     * @param request        what is written.
-     * @param bytesPerSecond to write; 0 for no limit.
-     */
+    /** @param bytesPerSecond to write; 0 for no limit. */
     public IncrementWriter(final IncrementFiles files, final Request request, final long bytesPerSecond) {
         this.files = files;
         this.request = request;

@@ -33,33 +33,20 @@ public final class SnapshotReceiver implements AutoCloseable {
         /** @return false while a snapshot must not be published: another is being written, or its turn has not come. */
         boolean mayPublish();
 
-        /**
-         * A snapshot of a chain is about to be published: from then on a start finds it.
-         *
-         * @param manifest of it.
-         */
+        /** A snapshot of a chain is about to be published: from then on a start finds it. */
         void beforePublish(SnapshotManifest manifest);
 
-        /**
-         * The last of a chain is published: install it, then say {@link SnapshotReceiver#onInstalled}.
-         *
-         * @param manifest of it.
-         */
+        /** The last of a chain is published: install it, then say {@link SnapshotReceiver#onInstalled}. */
         void onReceived(SnapshotManifest manifest);
 
         /**
          * An increment is here: make a state of it, install that, then say {@link SnapshotReceiver#onInstalled}.
          *
-         * @param header of it.
-         * @param file   that holds its records; closed and deleted by the receiver when that was said.
+         * @param file that holds its records; closed and deleted by the receiver when that was said.
          */
         void onIncrement(IncrementHeader header, StorageFile file);
 
-        /**
-         * What came cannot be used; nothing of it is left.
-         *
-         * @param cause why.
-         */
+        /** What came cannot be used; nothing of it is left. */
         void onFailed(RuntimeException cause);
     }
 
@@ -99,13 +86,6 @@ public final class SnapshotReceiver implements AutoCloseable {
     private volatile long receivedBytes;
     private volatile long incrementBytes;
 
-    /**
-     * @param settings bounds.
-     * @param store    takes the snapshots.
-     * @param files    take the increments.
-     * @param outlet   where messages go.
-     * @param host     the node.
-     */
     public SnapshotReceiver(
         final TransferSettings settings, final SnapshotStore store, final IncrementFiles files, final TransferOutlet outlet, final Host host) {
         this.settings = settings;
@@ -145,8 +125,6 @@ public final class SnapshotReceiver implements AutoCloseable {
      *
      * @param message {@link TransferMessage#OFFER}, {@link TransferMessage#CHUNK} or {@link TransferMessage#ABORT}.
      * @param data    that came with it, outside the heap.
-     * @param offset  of the data.
-     * @param length  of the data.
      * @param nowNs   monotonic time.
      */
     public void onMessage(final TransferMessage message, final DirectBuffer data, final int offset, final int length, final long nowNs) {
@@ -309,7 +287,6 @@ public final class SnapshotReceiver implements AutoCloseable {
      * One slice of work.
      *
      * @param nowNs monotonic time.
-     * @return amount of work done.
      */
     public int doWork(final long nowNs) {
         if (state == State.IDLE) {
@@ -376,11 +353,7 @@ public final class SnapshotReceiver implements AutoCloseable {
         doneDue = true;
     }
 
-    /**
-     * What was received last could not be installed.
-     *
-     * @param cause why.
-     */
+    /** What was received last could not be installed. */
     public void onInstallFailed(final RuntimeException cause) {
         refuse(cause);
     }

@@ -65,11 +65,7 @@ public final class SnapshotSender implements AutoCloseable {
     private String failure;
 
     /**
-     * @param settings   bounds.
      * @param source      what to send; closed with the sender.
-     * @param outlet     where messages go.
-     * @param peer       who receives.
-     * @param term       of this member.
      * @param transferId not used before by this member.
      * @param nowNs      monotonic time.
      */
@@ -97,7 +93,6 @@ public final class SnapshotSender implements AutoCloseable {
      * One slice of work.
      *
      * @param nowNs monotonic time.
-     * @return amount of work done.
      */
     public int doWork(final long nowNs) {
         if (isOver()) {

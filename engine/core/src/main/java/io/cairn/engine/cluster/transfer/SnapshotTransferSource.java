@@ -8,10 +8,7 @@ public final class SnapshotTransferSource implements TransferSource {
     private final StorageIo io;
     private final SnapshotLease lease;
 
-    /**
-     * @param io    way to the files.
-     * @param lease keeps them; closed with this.
-     */
+    /** @param lease keeps them; closed with this. */
     public SnapshotTransferSource(final StorageIo io, final SnapshotLease lease) {
         this.io = io;
         this.lease = lease;

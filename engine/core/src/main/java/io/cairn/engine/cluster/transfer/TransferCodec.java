@@ -52,9 +52,7 @@ public final class TransferCodec {
     /**
      * Encode everything but the data.
      *
-     * @param message    to encode.
      * @param dataLength bytes that follow.
-     * @param buffer     to write to.
      * @param offset     of the first byte; {@link #PREFIX_LENGTH} bytes are written.
      */
     public void encodePrefix(final TransferMessage message, final int dataLength, final MutableDirectBuffer buffer, final int offset) {
@@ -84,10 +82,6 @@ public final class TransferCodec {
      * Decode a message. The data lie at {@link #dataOffset()}, {@link #dataLength()} bytes; whether they match {@code dataCrc} is for the reader to
      * see.
      *
-     * @param buffer  that holds it.
-     * @param offset  of its first byte.
-     * @param length  of all of it.
-     * @param message filled in.
      * @return false when it is of another cluster, another schema, damaged, or makes no sense; it is counted then, and is to be dropped.
      */
     public boolean decode(final DirectBuffer buffer, final int offset, final int length, final TransferMessage message) {

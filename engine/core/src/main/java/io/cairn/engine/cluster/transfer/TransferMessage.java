@@ -86,11 +86,7 @@ public final class TransferMessage {
     public TransferMessage() {
     }
 
-    /**
-     * Every field to zero.
-     *
-     * @return this.
-     */
+    /** Every field to zero. */
     public TransferMessage blank() {
         type = 0;
         from = 0;

@@ -5,7 +5,6 @@ import java.util.concurrent.TimeUnit;
 /**
  * Bounds of a transfer.
  *
- * @param selfId         this member.
  * @param chunkBytes     bytes of a snapshot in one message.
  * @param windowBytes    bytes on the way that were not acknowledged.
  * @param bytesPerSecond to one receiver; 0 for no limit.
@@ -22,9 +21,7 @@ public record TransferSettings(int selfId, int chunkBytes, long windowBytes, lon
     /**
      * What suits a network.
      *
-     * @param selfId         this member.
      * @param bytesPerSecond to one receiver; 0 for no limit.
-     * @return the settings.
      */
     public static TransferSettings of(final int selfId, final long bytesPerSecond) {
         return new TransferSettings(selfId, CHUNK_BYTES, WINDOW_BYTES, bytesPerSecond, REPEAT_NS, SILENCE_NS);

@@ -101,10 +101,7 @@ public final class BackupCatalog {
         return findings;
     }
 
-    /**
-     * @param name of a snapshot, to restore exactly its state; null for everything in the backup.
-     * @return what to restore.
-     */
+    /** @param name of a snapshot, to restore exactly its state; null for everything in the backup. */
     public Plan plan(final String name) {
         final SnapshotManifest snapshot = snapshot(name);
         if (name != null) {
@@ -130,11 +127,7 @@ public final class BackupCatalog {
             .map(finding -> "the newest snapshot cannot be read (" + finding + ")").orElse(null);
     }
 
-    /**
-     * @param name  of the snapshot to start from; null for the nearest.
-     * @param index last entry to include.
-     * @return what to restore.
-     */
+    /** @param name of the snapshot to start from; null for the nearest. */
     public Plan planUntil(final String name, final long index) {
         final SnapshotManifest named = snapshot(name);
         final Long nearest = snapshots.floorKey(index);

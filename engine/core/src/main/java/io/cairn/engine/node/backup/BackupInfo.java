@@ -11,10 +11,8 @@ import java.util.regex.Pattern;
 /**
  * The file {@code backup.info}: one checksummed line about the last completed backup. It lets a restore notice that files are missing.
  *
- * @param historyId      of the source.
  * @param inheritedIndex entries up to here belong to earlier histories, and retention leaves them alone; 0 for none.
  * @param index          last entry of that backup; 0 until one completes.
- * @param term           of that entry.
  * @param currentAtMs    the backup holds every write acknowledged before this wall-clock time; 0 if none is known.
  * @param clockOffsetMs  log time minus wall clock.
  */

@@ -9,13 +9,10 @@ import java.nio.file.Path;
 /**
  * The settings of one backup or restore, as {@code Backup} documents them.
  *
- * @param io             file system of the backup.
- * @param directory      of the backup.
  * @param throttle       limits all reads.
  * @param retain         snapshots to keep; 0 for all.
  * @param includesLog    whether the log between snapshots is copied.
  * @param isStaleAllowed whether the source need not be current.
- * @param progress       told of what is copied.
  */
 public record BackupOptions(
     StorageIo io, Path directory, CopyThrottle throttle, int retain, boolean includesLog, boolean isStaleAllowed,

@@ -45,10 +45,7 @@ public final class BackupSession implements Version {
     }
 
     /**
-     * @param node       to back up.
-     * @param leastIndex of the request.
      * @param pause      called while waiting.
-     * @return the session.
      * @throws EngineException if the member cannot confirm in time that it is current.
      */
     public static BackupSession open(final NodeSource node, final long leastIndex, final Runnable pause) {

@@ -8,8 +8,6 @@ import java.nio.file.Path;
 /**
  * What a backup reads.
  *
- * @param io            file system of the snapshots.
- * @param snapshots     their directory.
  * @param log           the source's entries.
  * @param directory     the data directory whose log after the newest snapshot is copied too; null if the snapshot is all there is to copy.
  * @param leastIndex    that the newest snapshot must include.

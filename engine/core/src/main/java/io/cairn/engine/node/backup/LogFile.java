@@ -21,9 +21,7 @@ import java.util.function.Predicate;
  *   previous, last: index i64 | term i64 | log time i64 | chain i32 | 0 i32
  * </pre>
  *
- * @param path     of the file.
  * @param previous the entry before its first.
- * @param last     its last entry.
  */
 record LogFile(Path path, LogPoint previous, LogPoint last) {
     static final int HEADER_LENGTH = 80;

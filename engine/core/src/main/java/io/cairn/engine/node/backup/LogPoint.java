@@ -5,10 +5,7 @@ import io.cairn.snapshot.SnapshotManifest;
 /**
  * The position after a log entry.
  *
- * @param index       of the entry.
- * @param term        of the entry.
- * @param timestampMs its log time.
- * @param chain       checksum of the log up to the entry, which tells apart entries that share an index.
+ * @param chain checksum of the log up to the entry, which tells apart entries that share an index.
  */
 record LogPoint(long index, long term, long timestampMs, int chain) {
     static LogPoint of(final SnapshotManifest manifest) {

@@ -42,7 +42,6 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
      * Has the member take a snapshot of its newest state, and waits for it.
      *
      * @param pause called while waiting.
-     * @return its name.
      */
     public String take(final Runnable pause) {
         Version.Answer answer = ask(SnapshotFiles.TAKE, 0, 0, ROOT);

@@ -55,10 +55,7 @@ public final class RestoreWriter {
         wal = NodeStorage.walDirectory(settings);
     }
 
-    /**
-     * @param plan      what to restore.
-     * @param historyId of the history that begins with the restored state.
-     */
+    /** @param historyId of the history that begins with the restored state. */
     public void run(final BackupCatalog.Plan plan, final long historyId) {
         io.createDirectories(dir);
         io.overwriteInPlace(dir);

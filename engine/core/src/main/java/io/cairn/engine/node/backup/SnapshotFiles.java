@@ -58,11 +58,6 @@ public final class SnapshotFiles implements Version {
     private final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH_MAX]);
     private CompletableFuture<SnapshotManifest> taking;
 
-    /**
-     * @param io        where they are.
-     * @param directory of the snapshots.
-     * @param snapshots takes one, in the background.
-     */
     public SnapshotFiles(final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots) {
         this.io = io;
         this.directory = directory;

@@ -17,12 +17,7 @@ public interface Changes extends AutoCloseable {
         /**
          * One committed command.
          *
-         * @param index       of the entry.
-         * @param term        of the entry.
-         * @param timestampMs log time of the entry.
-         * @param command     holds the command; valid during the call only.
-         * @param offset      of the command.
-         * @param length      of the command in bytes.
+         * @param command holds the command; valid during the call only.
          */
         void take(long index, long term, long timestampMs, DirectBuffer command, int offset, int length);
 
@@ -34,11 +29,7 @@ public interface Changes extends AutoCloseable {
         /**
          * The {@link io.cairn.fsm.ChangeDetails} of an entry that has some. Its command follows, if it has one that took effect.
          *
-         * @param index       of the entry.
-         * @param timestampMs log time of the entry.
-         * @param details     holds them; valid until the entry has been passed.
-         * @param offset      of the details.
-         * @param length      of the details in bytes.
+         * @param details holds them; valid until the entry has been passed.
          */
         default void takeDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
         }
@@ -48,7 +39,6 @@ public interface Changes extends AutoCloseable {
      * Hand over what there is. An exception of the taker ends the call; the entry it was thrown at comes again.
      *
      * @param taker gets the commands; it may close this.
-     * @param limit most entries to look at.
      * @return entries passed, 0 at the end of what is committed, {@link #COMPACTED} or {@link #CLOSED}.
      */
     int poll(Taker taker, int limit);
@@ -57,18 +47,12 @@ public interface Changes extends AutoCloseable {
      * As {@link #poll}, without the commands that changed nothing, and with range deletes narrowed to what they removed. A member sends only these.
      *
      * @param taker gets the commands; it may close this.
-     * @param limit most entries to look at.
-     * @return as there.
      */
     default int pollEffects(final Taker taker, final int limit) {
         return poll(taker, limit);
     }
 
-    /**
-     * Parks after an empty poll until there may be more, or the thread is unparked. May return early, and may run beside {@link #close}.
-     *
-     * @param timeoutNs longest wait.
-     */
+    /** Parks after an empty poll until there may be more, or the thread is unparked. May return early, and may run beside {@link #close}. */
     void await(long timeoutNs);
 
     /** @return the history that the indices belong to; 0 while it is not known. */

@@ -33,11 +33,7 @@ public final class LogChanges implements Changes {
     private boolean isPositioned;
     private boolean isClosed;
 
-    /**
-     * @param cursor    of the log; closed with this.
-     * @param positions of the node.
-     * @param fromIndex first entry wanted.
-     */
+    /** @param cursor of the log; closed with this. */
     public LogChanges(final LogCursor cursor, final PipelinePositions positions, final long fromIndex) {
         this.cursor = cursor;
         this.positions = positions;

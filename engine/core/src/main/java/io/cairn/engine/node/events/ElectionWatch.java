@@ -23,11 +23,6 @@ final class ElectionWatch {
     private long lastTerm;
     private int lastLeader = RaftCore.NONE;
 
-    /**
-     * @param log    takes the events.
-     * @param counts of the agents.
-     * @param selfId of this member.
-     */
     ElectionWatch(final EventLog log, final PipelineCounts counts, final int selfId) {
         this.log = log;
         this.counts = counts;

@@ -20,18 +20,11 @@ public final class ErrorWatch {
     private final ManyToOneConcurrentArrayQueue<Throwable> errors = new ManyToOneConcurrentArrayQueue<>(ERRORS_MAX);
     private final Map<String, Long> toldNs = new LinkedHashMap<>();
 
-    /**
-     * @param log takes the events.
-     */
     public ErrorWatch(final EventLog log) {
         this.log = log;
     }
 
-    /**
-     * Any thread. One that finds no room is said by those before it.
-     *
-     * @param error that the node survived.
-     */
+    /** Any thread. One that finds no room is said by those before it. */
     public void onError(final Throwable error) {
         errors.offer(error);
     }

@@ -56,9 +56,7 @@ public final class EventLog implements AutoCloseable {
     /**
      * Something happened. Never blocks.
      *
-     * @param topic what it is about.
-     * @param level how much it matters.
-     * @param text  one short sentence: what, where, the way out.
+     * @param text one short sentence: what, where, the way out.
      */
     public void tell(final EventTopic topic, final Level level, final String text) {
         tell(topic, level, text, null);
@@ -67,8 +65,6 @@ public final class EventLog implements AutoCloseable {
     /**
      * As above.
      *
-     * @param topic what it is about.
-     * @param level how much it matters.
      * @param text  one short sentence.
      * @param cause shown where the logger is at DEBUG; may be null.
      */

@@ -13,20 +13,11 @@ import java.nio.file.Path;
 public final class LifeEvents {
     private final EventLog log;
 
-    /**
-     * @param log takes the events.
-     */
     public LifeEvents(final EventLog log) {
         this.log = log;
     }
 
-    /**
-     * The directory is open; nothing of the log is applied yet.
-     *
-     * @param directory  of the node.
-     * @param storage    in it.
-     * @param durationNs that opening took.
-     */
+    /** The directory is open; nothing of the log is applied yet. */
     public void onOpened(final Path directory, final NodeStorage storage, final long durationNs) {
         final RecoveryReport report = storage.log().recovery();
         if (report.isFormatted()) {
@@ -53,7 +44,6 @@ public final class LifeEvents {
      *
      * @param first      entry that was applied.
      * @param last       entry that was applied; below the first where there was none.
-     * @param durationNs that it took.
      */
     public void onReplayed(final long first, final long last, final long durationNs) {
         if (last >= first) {
@@ -80,11 +70,7 @@ public final class LifeEvents {
         }
     }
 
-    /**
-     * The node was closed, and everything is given back.
-     *
-     * @param lastIndex of its log.
-     */
+    /** The node was closed, and everything is given back. */
     public void onStopped(final long lastIndex) {
         log.tell(EventTopic.NODE, Level.INFO, "shut down cleanly; the log ends with entry " + lastIndex);
     }

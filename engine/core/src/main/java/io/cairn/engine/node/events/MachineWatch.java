@@ -19,12 +19,7 @@ final class MachineWatch {
     private long repairedBefore;
     private long sleptNs;
 
-    /**
-     * @param log      takes the events.
-     * @param wal      of the node.
-     * @param counts   of the agents.
-     * @param isMember true where others can send what is damaged here, and lead where there is no room.
-     */
+    /** @param isMember true where others can send what is damaged here, and lead where there is no room. */
     MachineWatch(final EventLog log, final WriteAheadLog wal, final PipelineCounts counts, final boolean isMember) {
         this.log = log;
         this.wal = wal;

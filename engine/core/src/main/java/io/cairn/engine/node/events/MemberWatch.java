@@ -30,12 +30,6 @@ final class MemberWatch {
     private long configurationIndex;
     private ClusterConfiguration known;
 
-    /**
-     * @param log      takes the events.
-     * @param pipeline of this member.
-     * @param storage  of this member.
-     * @param selfId   of this member.
-     */
     MemberWatch(final EventLog log, final Pipeline pipeline, final NodeStorage storage, final int selfId) {
         this.log = log;
         this.pipeline = pipeline;

@@ -26,9 +26,7 @@ public final class NodeWatch {
     private boolean isReplayed;
 
     /**
-     * @param log      takes the events.
      * @param pipeline of the node, not started yet.
-     * @param storage  of the node.
      * @param memberId of the member; {@link EventLog#NO_MEMBER} for a single node.
      * @param nowNs    monotonic time.
      */

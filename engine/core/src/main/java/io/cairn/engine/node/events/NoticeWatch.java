@@ -21,11 +21,7 @@ final class NoticeWatch {
     private String told = "";
     private long nextNs;
 
-    /**
-     * @param log      takes the events.
-     * @param pipeline of the node.
-     * @param nowNs    monotonic time.
-     */
+    /** @param nowNs monotonic time. */
     NoticeWatch(final EventLog log, final Pipeline pipeline, final long nowNs) {
         this.log = log;
         this.pipeline = pipeline;

@@ -9,9 +9,6 @@ import org.slf4j.event.Level;
 public final class SnapshotEvents {
     private final EventLog log;
 
-    /**
-     * @param log takes the events.
-     */
     public SnapshotEvents(final EventLog log) {
         this.log = log;
     }
@@ -20,7 +17,6 @@ public final class SnapshotEvents {
      * A snapshot was published.
      *
      * @param durationNs from the decision to the publication.
-     * @param manifest   of the snapshot.
      */
     public void onTaken(final long durationNs, final SnapshotManifest manifest) {
         log.tell(EventTopic.SNAPSHOT, Level.INFO, "took " + (manifest.isIncremental() ? "an incremental" : "a") + " snapshot at entry " +
@@ -39,9 +35,7 @@ public final class SnapshotEvents {
     /**
      * Another member has installed what it was sent.
      *
-     * @param peer          who.
      * @param index         last entry of it.
-     * @param bytes         that were sent.
      * @param isIncremental true when that was what the member lacked, false when it was the whole.
      */
     public void onSent(final int peer, final long index, final long bytes, final boolean isIncremental) {
@@ -53,8 +47,7 @@ public final class SnapshotEvents {
     /**
      * A transfer ended before its time.
      *
-     * @param peer to whom.
-     * @param why  as the sender knows it.
+     * @param why as the sender knows it.
      */
     public void onNotSent(final int peer, final String why) {
         log.tell(EventTopic.SNAPSHOT, Level.DEBUG, "a snapshot did not reach member " + peer + ", and is sent again if it still needs one: " + why);

@@ -23,9 +23,6 @@ public final class StateWatch {
     private long refusalsSeen;
     private long lastRefusalNs;
 
-    /**
-     * @param log takes the events.
-     */
     public StateWatch(final EventLog log) {
         this.log = log;
     }

@@ -33,10 +33,7 @@ public final class ClockKeeper {
     private long askedMs;
     private long notBeforeNs;
 
-    /**
-     * @param requests to the Syncer.
-     * @param keptMs   log time minus wall clock when this node ran last, or {@link ClockFile#UNKNOWN}.
-     */
+    /** @param keptMs log time minus wall clock when this node ran last, or {@link ClockFile#UNKNOWN}. */
     public ClockKeeper(final SyncerRequests requests, final long keptMs) {
         this.requests = requests;
         this.keptMs = keptMs;

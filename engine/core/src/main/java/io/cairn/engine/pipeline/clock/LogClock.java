@@ -118,11 +118,7 @@ public final class LogClock {
         onEntry(Math.max(lastEntryMs, stateMs), false);
     }
 
-    /**
-     * Log time does not go back behind what is in the log.
-     *
-     * @param entryMs log time of an entry.
-     */
+    /** Log time does not go back behind what is in the log. */
     public void atLeast(final long entryMs) {
         timestampMs = Math.max(timestampMs, entryMs);
     }

@@ -10,7 +10,6 @@ package io.cairn.engine.pipeline.link;
  * @param rebuild   take an older state in place of a damaged one.
  * @param views     any thread: freeze the state for those who read it.
  * @param digests   any thread: the digest at an entry that the log marks.
- * @param wakeup    of the Applier's thread.
  */
 public record ApplierRequests(
     SnapshotHandover snapshot,
@@ -20,11 +19,7 @@ public record ApplierRequests(
     ViewMailbox views,
     DigestMailbox digests,
     Wakeup wakeup) {
-    /**
-     * Nothing is asked yet.
-     *
-     * @param wakeup of the Applier's thread.
-     */
+    /** Nothing is asked yet. */
     public ApplierRequests(final Wakeup wakeup) {
         this(
             new SnapshotHandover(), new SnapshotHandover(), new InstallHandover(), new RebuildHandover(), new ViewMailbox(), new DigestMailbox(),

@@ -44,7 +44,6 @@ public final class ClientRegistry {
 
     /**
      * @param inFlightMax requests the client will keep in flight; their small replies always find room.
-     * @return a new channel.
      * @throws EngineException when the table is full.
      * @throws IllegalArgumentException when the window does not fit the reply ring.
      */
@@ -55,7 +54,6 @@ public final class ClientRegistry {
     /**
      * @param inFlightMax     requests the client will keep in flight; their small replies always find room.
      * @param carriedBytesMax longest body of a reply that gets from the ring to the client.
-     * @return a new channel.
      * @throws EngineException when the table is full.
      * @throws IllegalArgumentException when the window does not fit the reply ring.
      */

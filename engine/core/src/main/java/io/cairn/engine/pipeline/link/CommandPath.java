@@ -9,10 +9,8 @@ import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
  *
  * @param ingress   requests of this process: any number of clients to the Sequencer.
  * @param remote    those of other processes; null where none is served.
- * @param queries   from the Sequencer to the Applier.
  * @param pending   who waits for an entry that is logged and not applied.
  * @param admission pages of the state that are promised to such entries.
- * @param clients   where answers go.
  * @param positions how far each agent is.
  */
 public record CommandPath(

@@ -88,7 +88,6 @@ public final class DigestMailbox {
     /**
      * Ask for the digest at a mark.
      *
-     * @param index  of the mark.
      * @param answer called once, at once or when it is known, on any thread; never where this member does not take it.
      */
     public void ask(final long index, final LongConsumer answer) {

@@ -17,10 +17,7 @@ public final class EngineFailure {
         this.handler = handler;
     }
 
-    /**
-     * @param cause what happened.
-     * @return true for the first report.
-     */
+    /** @return true for the first report. */
     public boolean report(final Throwable cause) {
         if (!first.compareAndSet(null, cause)) {
             return false;

@@ -13,8 +13,7 @@ public interface EngineStatistics {
     /**
      * Syncer: a group was forced.
      *
-     * @param durationNs how long the device took.
-     * @param entries    entries it covered.
+     * @param entries entries it covered.
      */
     void onForce(long durationNs, int entries);
 
@@ -25,22 +24,16 @@ public interface EngineStatistics {
      * Snapshotter: a snapshot was published.
      *
      * @param durationNs from the decision to the publication.
-     * @param manifest   of the snapshot.
      * @param diskBytes  of all snapshots there are now.
      */
     void onSnapshot(long durationNs, SnapshotManifest manifest, long diskBytes);
 
-    /**
-     * Snapshotter: a snapshot failed and will be tried again.
-     *
-     * @param cause why.
-     */
+    /** Snapshotter: a snapshot failed and will be tried again. */
     void onSnapshotFailure(Throwable cause);
 
     /**
      * Snapshotter: a transfer to another member ended.
      *
-     * @param peer        the member.
      * @param index       last entry that it led to.
      * @param sentBytes   what was sent; nothing where the member had it.
      * @param isIncrement true when that was what the member lacked, false when it was the whole.
@@ -64,20 +57,11 @@ public interface EngineStatistics {
      */
     void onDamage(Throwable finding);
 
-    /**
-     * Sequencer or Applier: something failed for one client or one member, and everybody else is served.
-     *
-     * @param cause what, and where.
-     */
+    /** Sequencer or Applier: something failed for one client or one member, and everybody else is served. */
     default void onError(final Throwable cause) {
     }
 
-    /**
-     * An agent's longest duty cycle grew.
-     *
-     * @param role       which agent.
-     * @param durationNs of the cycle.
-     */
+    /** An agent's longest duty cycle grew. */
     void onDutyCycleMax(AgentRole role, long durationNs);
 
     /** Which agent. */

@@ -6,15 +6,8 @@ import io.cairn.engine.raft.Role;
 /**
  * How a member is, at one moment.
  *
- * @param id            of the member.
- * @param incarnation   of its directory.
- * @param role          of the protocol.
  * @param leader        as far as it knows; −1 for none.
- * @param term          current.
- * @param firstIndex    of its log.
- * @param lastIndex     of its log.
  * @param commitIndex   as far as it knows.
- * @param appliedIndex  last entry applied.
  * @param snapshotIndex last entry of its newest snapshot; 0 for none.
  * @param faultyRanges  ranges of its log that wait for repair.
  * @param sessions      open in its state.

@@ -31,8 +31,6 @@ public final class OutcomeWriter implements AutoCloseable {
     private boolean isFailing;
 
     /**
-     * @param io            way to the file system.
-     * @param dataDirectory of the node.
      * @param outcomes      of the node, before any entry is applied.
      * @param errors        is told when writes begin to fail.
      */
@@ -45,10 +43,7 @@ public final class OutcomeWriter implements AutoCloseable {
         oldest = outcomes.oldest();
     }
 
-    /**
-     * @param firstLogIndex first entry that the log still has.
-     * @return amount of work done.
-     */
+    /** @param firstLogIndex first entry that the log still has. */
     public int doWork(final long firstLogIndex) {
         try {
             final int deleted = files.deleteOneBelow(firstLogIndex) ? 1 : 0;

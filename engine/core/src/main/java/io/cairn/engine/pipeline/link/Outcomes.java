@@ -51,7 +51,6 @@ public final class Outcomes {
     /**
      * Applier: the next entry is applied. Called before its command is answered.
      *
-     * @param index         of the entry.
      * @param tookEffect    false for a command that changed nothing.
      * @param details       of its effects, from offset 0.
      * @param detailsLength in bytes.
@@ -97,12 +96,7 @@ public final class Outcomes {
         }
     }
 
-    /**
-     * Parks until an entry is recorded, the time is up or the thread is unparked. May return early.
-     *
-     * @param index     of the entry.
-     * @param timeoutNs longest wait.
-     */
+    /** Parks until an entry is recorded, the time is up or the thread is unparked. May return early. */
     public void await(final long index, final long timeoutNs) {
         waiters.add(Thread.currentThread());
         VarHandle.fullFence();

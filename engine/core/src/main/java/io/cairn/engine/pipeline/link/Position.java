@@ -32,9 +32,6 @@ public final class Position extends PositionRightPadding {
         }
     }
 
-    /**
-     * @param initial first value.
-     */
     public Position(final long initial) {
         VALUE.setRelease(this, initial);
     }
@@ -49,11 +46,7 @@ public final class Position extends PositionRightPadding {
         return (long)VALUE.get(this);
     }
 
-    /**
-     * Owner thread only.
-     *
-     * @param newValue the new value.
-     */
+    /** Owner thread only. */
     public void set(final long newValue) {
         VALUE.setRelease(this, newValue);
     }

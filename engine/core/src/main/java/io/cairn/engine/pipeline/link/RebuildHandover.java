@@ -27,7 +27,6 @@ public final class RebuildHandover {
     /**
      * Snapshotter.
      *
-     * @param restored       the state.
      * @param isLogContinued whether the log has the entries after it.
      */
     public void offer(final NodeState restored, final boolean isLogContinued) {

@@ -4,7 +4,6 @@ package io.cairn.engine.pipeline.link;
  * A mailbox for one request at a time, from one requesting thread to one serving thread. Each side writes its object and then releases its own
  * counter, so that nothing queues and nothing is lost. The requester submits again only once {@link #isDone()}.
  *
- * @param <Q> the request.
  * @param <R> the result; {@link Void} if completion is all there is to report.
  */
 public final class RequestSlot<Q, R> {

@@ -10,13 +10,6 @@ public interface RequestSource extends AutoCloseable {
     /** Makes the source, once the engine's clients have a register. */
     @FunctionalInterface
     interface Factory {
-        /**
-         * Open it.
-         *
-         * @param clients where replies go.
-         * @param counts  what is counted.
-         * @return the source.
-         */
         RequestSource open(ClientRegistry clients, PipelineCounts counts);
     }
 
@@ -45,8 +38,6 @@ public interface RequestSource extends AutoCloseable {
          * @param correlationId echoed in the reply.
          * @param flags         of the ingress ring.
          * @param payloadCrc    CRC32C of the payload, verified.
-         * @param buffer        with the payload.
-         * @param payloadOffset of its first byte.
          * @param payloadLength in bytes.
          * @return false when it cannot be taken now: it is to be offered again, and nothing else of its client before.
          */
@@ -65,24 +56,14 @@ public interface RequestSource extends AutoCloseable {
          *
          * @param clientId      whose it is.
          * @param correlationId echoed.
-         * @param status        why.
          */
         void refuse(int clientId, long correlationId, int status);
     }
 
-    /**
-     * Hand over what arrived, send what was answered.
-     *
-     * @param sink takes the requests.
-     * @return amount of work done.
-     */
+    /** Hand over what arrived, send what was answered. */
     int doWork(Sink sink);
 
-    /**
-     * Send what was answered since {@link #doWork}, where the Applier is on this thread: nobody waits a cycle for it.
-     *
-     * @return amount of work done.
-     */
+    /** Send what was answered since {@link #doWork}, where the Applier is on this thread: nobody waits a cycle for it. */
     int answer();
 
     /** @return a number that grows with every message that is not a heartbeat. */

@@ -40,11 +40,7 @@ public final class StackGuard {
         enter(REQUEST_FRAMES, call);
     }
 
-    /**
-     * As {@link #require}, for a thread that also sends the requests and decodes the replies of others.
-     *
-     * @param call counts the calls.
-     */
+    /** As {@link #require}, for a thread that also sends the requests and decodes the replies of others. */
     public static void requireForRound(final long call) {
         enter(2 * REQUEST_FRAMES, call);
     }

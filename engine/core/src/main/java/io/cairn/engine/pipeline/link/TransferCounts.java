@@ -6,9 +6,7 @@ package io.cairn.engine.pipeline.link;
  * @param snapshotsSent       whole snapshots that another member has installed.
  * @param snapshotBytesSent   bytes of whole snapshots sent.
  * @param incrementsSent      increments that another member has installed.
- * @param incrementBytesSent  bytes of increments sent.
  * @param snapshotsInstalled  whole snapshots installed here.
- * @param incrementsInstalled increments installed here.
  */
 public record TransferCounts(
     long snapshotsSent, long snapshotBytesSent, long incrementsSent, long incrementBytesSent, long snapshotsInstalled, long incrementsInstalled) {

@@ -39,8 +39,6 @@ public final class EntryDescriptor {
     }
 
     /**
-     * @param buffer             to encode into.
-     * @param offset             of the payload.
      * @param sessionId          index of the entry that opened it.
      * @param serial             of the command, from 1.
      * @param acknowledgedSerial results up to this serial need not be kept.
@@ -53,12 +51,9 @@ public final class EntryDescriptor {
     }
 
     /**
-     * @param buffer    to encode into.
-     * @param offset    of the payload.
      * @param timeoutMs log time without a command after which it expires.
      * @param window    results it may leave unacknowledged.
      * @param name      bytes of its name; empty for a session without one.
-     * @return length of the payload.
      */
     public static int encodeOpen(
         final MutableDirectBuffer buffer, final int offset, final long timeoutMs, final int window, final byte[] name) {
@@ -69,10 +64,7 @@ public final class EntryDescriptor {
         return OPEN_HEADER_LENGTH + name.length;
     }
 
-    /**
-     * @param flags of a command's record.
-     * @return where the state machine's command begins in the payload.
-     */
+    /** @return where the state machine's command begins in the payload. */
     public static int commandOffset(final int flags) {
         return (flags & IngressDescriptor.FLAG_SESSION) == 0 ? 0 : SESSION_HEADER_LENGTH;
     }
@@ -81,20 +73,12 @@ public final class EntryDescriptor {
         return flags == FLAG_OPEN ? length >= OPEN_HEADER_LENGTH : length == CLOSE_LENGTH;
     }
 
-    /**
-     * @param buffer of the payload of a command within a session.
-     * @param offset of the payload.
-     * @return its session.
-     */
+    /** @param buffer of the payload of a command within a session. */
     public static long sessionId(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset);
     }
 
-    /**
-     * @param buffer of the payload of a command within a session.
-     * @param offset of the payload.
-     * @return its serial.
-     */
+    /** @param buffer of the payload of a command within a session. */
     public static long serial(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + 8);
     }

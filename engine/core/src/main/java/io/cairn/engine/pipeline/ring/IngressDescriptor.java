@@ -48,7 +48,6 @@ public final class IngressDescriptor {
     }
 
     /**
-     * @param buffer        the ring's buffer.
      * @param offset        of the claimed message.
      * @param correlationId echoed in the reply.
      * @param clientId      whose reply ring the answer goes to.
@@ -69,11 +68,7 @@ public final class IngressDescriptor {
         buffer.putInt(offset + UNUSED_OFFSET, 0);
     }
 
-    /**
-     * @param buffer of the ring.
-     * @param offset of the message.
-     * @return echoed in the reply.
-     */
+    /** @return echoed in the reply. */
     public static long correlationId(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + CORRELATION_ID_OFFSET);
     }
@@ -82,20 +77,12 @@ public final class IngressDescriptor {
         return buffer.getInt(offset + CLIENT_ID_OFFSET);
     }
 
-    /**
-     * @param buffer of the ring.
-     * @param offset of the message.
-     * @return CRC32C of the payload.
-     */
+    /** @return CRC32C of the payload. */
     public static int payloadCrc(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + PAYLOAD_CRC_OFFSET);
     }
 
-    /**
-     * @param buffer of the ring.
-     * @param offset of the message.
-     * @return {@link #FLAG_SESSION} or 0.
-     */
+    /** @return {@link #FLAG_SESSION} or 0. */
     public static int flags(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + FLAGS_OFFSET);
     }

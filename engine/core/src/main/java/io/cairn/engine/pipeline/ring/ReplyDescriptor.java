@@ -28,11 +28,9 @@ public final class ReplyDescriptor {
     }
 
     /**
-     * @param buffer        of the ring.
      * @param offset        of the claimed message.
      * @param correlationId what the client gave with its request.
      * @param index         of the command or the query; −1 for a refusal.
-     * @param status        the outcome.
      */
     public static void encodeHeader(
         final MutableDirectBuffer buffer, final int offset, final long correlationId, final long index, final int status) {
@@ -42,29 +40,16 @@ public final class ReplyDescriptor {
         buffer.putInt(offset + 20, 0);
     }
 
-    /**
-     * @param buffer of the ring.
-     * @param offset of the message.
-     * @return what the client gave with its request.
-     */
+    /** @return what the client gave with its request. */
     public static long correlationId(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset);
     }
 
-    /**
-     * @param buffer of the ring.
-     * @param offset of the message.
-     * @return log index of the command, or the applied index a query was answered at; −1 for a refusal.
-     */
+    /** @return log index of the command, or the applied index a query was answered at; −1 for a refusal. */
     public static long index(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + 8);
     }
 
-    /**
-     * @param buffer of the ring.
-     * @param offset of the message.
-     * @return the outcome.
-     */
     public static int status(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 16);
     }

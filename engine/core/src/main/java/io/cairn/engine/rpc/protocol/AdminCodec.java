@@ -32,10 +32,6 @@ public final class AdminCodec {
     private AdminCodec() {
     }
 
-    /**
-     * @param request to encode.
-     * @return its bytes.
-     */
     public static byte[] encode(final AdminRequest request) {
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH);
         final AdminRequestEncoder encoder = new AdminRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
@@ -52,8 +48,6 @@ public final class AdminCodec {
     }
 
     /**
-     * @param buffer that holds a request.
-     * @param offset of its first byte.
      * @param length in bytes.
      * @return the request; null where the bytes are none.
      */
@@ -87,10 +81,6 @@ public final class AdminCodec {
         });
     }
 
-    /**
-     * @param reply to encode.
-     * @return its bytes.
-     */
     public static byte[] encode(final AdminReply reply) {
         final MemberStatus status = reply.status();
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH);
@@ -126,10 +116,7 @@ public final class AdminCodec {
         return AdminFrames.copy(buffer, encoder.limit() + (level == FeatureLevel.BASE ? 0 : 1));
     }
 
-    /**
-     * @param payload a reply.
-     * @return the reply; null where the bytes are none.
-     */
+    /** @return the reply; null where the bytes are none. */
     public static AdminReply decodeReply(final byte[] payload) {
         final UnsafeBuffer bytes = new UnsafeBuffer(payload);
         return AdminFrames.decode(bytes, AdminReplyDecoder.TEMPLATE_ID, AdminReplyDecoder.BLOCK_LENGTH, header -> {

@@ -42,10 +42,7 @@ public final class AuthenticatedCodec {
     private final ConnectionMac mac;
     private final long connectionId;
 
-    /**
-     * @param mac          of this end.
-     * @param connectionId which the keys stand for.
-     */
+    /** @param connectionId which the keys stand for. */
     public AuthenticatedCodec(final ConnectionMac mac, final long connectionId) {
         this.mac = mac;
         this.connectionId = connectionId;

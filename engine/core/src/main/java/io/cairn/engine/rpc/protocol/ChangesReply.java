@@ -40,9 +40,6 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     /**
      * One command among the entries of a reply, as it lies there.
      *
-     * @param index         of the entry.
-     * @param term          of the entry.
-     * @param timestampMs   log time of the entry.
      * @param sessionId     of the command, or 0.
      * @param serial        of the command, or 0.
      * @param commandOffset among the bytes of the entries.
@@ -99,12 +96,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         }
     }
 
-    /**
-     * @param code      other than {@link #OK}.
-     * @param nextIndex that was asked for.
-     * @param text      why.
-     * @return an answer without entries.
-     */
+    /** @param code other than {@link #OK}. */
     public static ChangesReply without(final int code, final long nextIndex, final String text) {
         return new ChangesReply(code, nextIndex, text, NONE, false);
     }
@@ -157,10 +149,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         return true;
     }
 
-    /**
-     * @param at where one begins: 0, or the end of another.
-     * @return the entry.
-     */
+    /** @param at where one begins: 0, or the end of another. */
     public Entry entry(final int at) {
         return Entry.read(entries, at);
     }

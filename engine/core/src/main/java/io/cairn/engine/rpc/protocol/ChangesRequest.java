@@ -12,7 +12,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 /**
  * What a client asks a member of: the committed commands from an index on. It stands alone, so the next one may go to another member.
  *
- * @param fromIndex first entry wanted.
  * @param waitMs    how long the answer may take where there is nothing yet.
  * @param tableId   whose commands are wanted; {@link CommandChanges#NO_TABLE} for all commands, of any machine.
  * @param prefix    with which their keys begin; empty for all.
@@ -44,8 +43,6 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     }
 
     /**
-     * @param buffer that holds a request.
-     * @param offset of its first byte.
      * @param length in bytes.
      * @return the request; null where the bytes are none.
      */

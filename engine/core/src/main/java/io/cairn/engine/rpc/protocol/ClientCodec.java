@@ -36,10 +36,7 @@ public final class ClientCodec {
      * Encode everything but the body, which need not be in the same buffer.
      *
      * @param message    to encode; its own body is not looked at.
-     * @param body       buffer of the body.
-     * @param bodyOffset of its first byte.
      * @param bodyLength in bytes.
-     * @param prefix     to write to.
      * @param offset     of the first byte; {@link #PREFIX_LENGTH} bytes are written.
      */
     public void encode(
@@ -76,9 +73,6 @@ public final class ClientCodec {
     /**
      * Decode a message.
      *
-     * @param buffer  that holds it.
-     * @param offset  of its first byte.
-     * @param length  of all of it.
      * @param message filled in, its body pointing into the buffer.
      * @return false when it is of another schema, damaged, or makes no sense; it is counted then, and is to be dropped.
      */

@@ -105,7 +105,6 @@ public final class ClientMessage {
     /**
      * Start anew.
      *
-     * @param newType       one of the types.
      * @param newConnection the connection it is about.
      * @return this, with everything else zero.
      */

@@ -24,10 +24,7 @@ public final class CloseReason {
     private CloseReason() {
     }
 
-    /**
-     * @param reason a code.
-     * @return true when the same client will always get the same answer.
-     */
+    /** @return true when the same client will always get the same answer. */
     public static boolean isFinal(final int reason) {
         return reason == NOT_AUTHENTICATED || reason == WRONG_CLUSTER;
     }

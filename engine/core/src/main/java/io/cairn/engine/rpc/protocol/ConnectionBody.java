@@ -24,7 +24,6 @@ public final class ConnectionBody {
      *
      * @param first         bytes in front of the configuration.
      * @param configuration the members, or null where the client may not know them.
-     * @return the body.
      */
     public static byte[] encode(final byte[] first, final ClusterConfiguration configuration) {
         final byte[] members = members(configuration).getBytes(StandardCharsets.UTF_8);
@@ -46,10 +45,7 @@ public final class ConnectionBody {
         return text.toString();
     }
 
-    /**
-     * @param body of the message.
-     * @return what comes before the members; empty where the body makes no sense.
-     */
+    /** @return what comes before the members; empty where the body makes no sense. */
     public static byte[] first(final DirectBuffer body) {
         final byte[] first = new byte[firstLength(body)];
         if (first.length > 0) {
@@ -65,10 +61,7 @@ public final class ConnectionBody {
         return Math.min(body.getShort(0, ByteOrder.LITTLE_ENDIAN) & 0xFFFF, body.capacity() - LENGTH_BYTES);
     }
 
-    /**
-     * @param body of the message.
-     * @return endpoints by id, empty for one that is not known; no entry for what makes no sense.
-     */
+    /** @return endpoints by id, empty for one that is not known; no entry for what makes no sense. */
     public static Map<Integer, String> members(final DirectBuffer body) {
         final Map<Integer, String> members = new TreeMap<>();
         final int from = LENGTH_BYTES + firstLength(body);

@@ -43,11 +43,7 @@ public final class ReplyEntry {
     /**
      * Copy a reply as it lies in the ring.
      *
-     * @param buffer  to write to.
-     * @param offset  of the entry.
-     * @param reply   the ring.
      * @param replyAt where the reply begins.
-     * @param length  of all of it.
      */
     public static void copy(final MutableDirectBuffer buffer, final int offset, final DirectBuffer reply, final int replyAt, final int length) {
         buffer.putBytes(offset, reply, replyAt, length);
@@ -57,9 +53,7 @@ public final class ReplyEntry {
     /**
      * Make an entry of a reply where it lies in the ring, whose records are padded as entries are.
      *
-     * @param reply  the ring.
-     * @param at     where the reply begins.
-     * @param length of all of it.
+     * @param at where the reply begins.
      */
     public static void completeInPlace(final MutableDirectBuffer reply, final int at, final int length) {
         reply.putInt(at + 20, length - HEADER_LENGTH);
@@ -68,8 +62,6 @@ public final class ReplyEntry {
     /**
      * Whether an entry lies within its body.
      *
-     * @param body   of the message.
-     * @param offset of the entry.
      * @return true when header, body and padding are there.
      */
     public static boolean isWhole(final DirectBuffer body, final int offset) {
@@ -81,11 +73,6 @@ public final class ReplyEntry {
         return length >= 0 && length <= available - HEADER_LENGTH && alignedLength(length) <= available;
     }
 
-    /**
-     * @param buffer of the entry.
-     * @param offset of the entry.
-     * @return length of the body.
-     */
     public static int length(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 20);
     }

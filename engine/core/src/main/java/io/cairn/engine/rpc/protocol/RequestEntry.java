@@ -34,11 +34,8 @@ public final class RequestEntry {
     }
 
     /**
-     * @param buffer        to write to.
-     * @param offset        of the entry.
      * @param correlationId echoed in the reply.
      * @param payloadCrc    CRC32C of the payload.
-     * @param length        of the payload.
      * @param flags         of the ingress ring.
      * @param type          of the ingress ring.
      */
@@ -60,8 +57,6 @@ public final class RequestEntry {
     /**
      * Whether an entry lies within its body.
      *
-     * @param body   of the message.
-     * @param offset of the entry.
      * @return true when header, payload and padding are there.
      */
     public static boolean isWhole(final DirectBuffer body, final int offset) {
@@ -73,56 +68,31 @@ public final class RequestEntry {
         return length >= 0 && length <= available - HEADER_LENGTH && alignedLength(length) <= available;
     }
 
-    /**
-     * @param buffer of the entry.
-     * @param offset of the entry.
-     * @return echoed in the reply.
-     */
+    /** @return echoed in the reply. */
     public static long correlationId(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset);
     }
 
-    /**
-     * @param buffer of the entry.
-     * @param offset of the entry.
-     * @return CRC32C of the payload.
-     */
+    /** @return CRC32C of the payload. */
     public static int payloadCrc(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 8);
     }
 
-    /**
-     * @param buffer of the entry.
-     * @param offset of the entry.
-     * @return length of the payload.
-     */
     public static int length(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 12);
     }
 
-    /**
-     * @param buffer of the entry.
-     * @param offset of the entry.
-     * @return flags of the ingress ring.
-     */
+    /** @return flags of the ingress ring. */
     public static int flags(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 16);
     }
 
-    /**
-     * @param buffer of the entry.
-     * @param offset of the entry.
-     * @return type of the ingress ring.
-     */
+    /** @return type of the ingress ring. */
     public static int type(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 20);
     }
 
-    /**
-     * @param buffer with the entry.
-     * @param offset of the entry.
-     * @param flags  of the ingress ring.
-     */
+    /** @param flags of the ingress ring. */
     public static void flags(final MutableDirectBuffer buffer, final int offset, final int flags) {
         buffer.putInt(offset + 16, flags);
     }

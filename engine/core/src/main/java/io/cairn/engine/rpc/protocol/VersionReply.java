@@ -16,7 +16,6 @@ import java.nio.charset.StandardCharsets;
  * @param code      of the constants.
  * @param versionId to ask again; 0 where there is none.
  * @param index     last entry that the version includes.
- * @param status    of the query.
  * @param text      a sentence for a person, where there is no version.
  * @param body      answer of the state machine.
  */
@@ -30,11 +29,7 @@ public record VersionReply(int code, long versionId, long index, int status, Str
 
     private static final int SCRATCH_LENGTH = 256;
 
-    /**
-     * @param code other than {@link #OK}.
-     * @param text why.
-     * @return an answer without a version.
-     */
+    /** @param code other than {@link #OK}. */
     public static VersionReply without(final int code, final String text) {
         return new VersionReply(code, 0, 0, 0, text, new UnsafeBuffer(0, 0));
     }

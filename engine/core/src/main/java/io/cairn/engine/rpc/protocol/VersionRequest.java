@@ -38,8 +38,6 @@ public record VersionRequest(long versionId, int kind, long leastIndex, boolean 
     }
 
     /**
-     * @param buffer that holds a request.
-     * @param offset of its first byte.
      * @param length in bytes.
      * @return the request; null where the bytes are none.
      */
