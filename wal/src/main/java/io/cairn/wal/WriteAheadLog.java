@@ -14,11 +14,11 @@ import java.nio.file.Path;
 /**
  * A segmented, memory-mapped log: bytes at (index, term) are durable. No roles, no keys, no network.
  * <p>
- * Threads: one Sequencer appends and publishes; one Syncer forces, truncates, releases and writes the {@link StableStore}; the allocator's agent
+ * Threads: one Sequencer appends and publishes; one Syncer fsyncs, truncates, compacts and writes the {@link StableStore}; the allocator's agent
  * prepares segments; any thread reads through a {@link LogCursor} and asks for positions. While a suffix is truncated or the log is reset the
  * Sequencer appends nothing. The log has no thread of its own.
  * <p>
- * Errors: the data path answers with negative numbers, everything else throws {@link WalException}. A failed force is final: never retried (the
+ * Errors: the data path answers with negative numbers, everything else throws {@link WalException}. A failed fsync is final: never retried (the
  * kernel marks the pages clean), the log must be opened again.
  * <p>
  * Sources: Alagappan et al., Protocol-Aware Recovery for Consensus-Based Storage (FAST'18); Rebello et al., Can Applications Recover from fsync

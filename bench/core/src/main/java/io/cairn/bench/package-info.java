@@ -1,2 +1,2 @@
-/** Benchmarks of Cairn: load generators, floors, micro benchmarks, reports, and the commands that run them. */
+/** Benchmarks of Cairn: load generators, baselines, micro benchmarks, reports, and the commands that run them. */
 package io.cairn.bench;

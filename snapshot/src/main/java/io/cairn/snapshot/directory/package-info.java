@@ -1,5 +1,2 @@
-/**
- * Internal: whole snapshots in their directory. What they are called, how one is published, set aside and taken away, and what a crash leaves behind
- * at each step.
- */
+/** Internal: snapshot directories. Their names; how one is published, set aside and deleted; and what a crash leaves at each step. */
 package io.cairn.snapshot.directory;

@@ -110,11 +110,11 @@ final class CheckHistoryCommand implements Callable<Integer> {
                 + violation.key() + ", up to the answer of");
             out.println("  " + violation.operation().describe());
             if (!violation.possible().isEmpty()) {
-                out.println("whatever order explains all answers before, the value can then only be");
+                out.println("in every order that explains the earlier responses, the value is one of");
                 violation.possible().forEach(value -> out.println("  " + (value == null ? "(absent)" : value)));
             }
             list(out, "which may have been written by", violation.writers());
-            list(out, "under way when the answer came", violation.concurrent());
+            list(out, "concurrent with that response", violation.concurrent());
         }
         if (!verdict.undecided().isEmpty()) {
             out.println("undecided keys: " + String.join(", ", verdict.undecided()));

@@ -1,2 +1,2 @@
-/** The commands of {@code cairn-bench}: what a person asks for, wired to generators, floors, the engine and reports. */
+/** The commands of {@code cairn-bench}: their options, wired to load generators, baselines, the engine and reports. */
 package io.cairn.bench.cli;

@@ -1,2 +1,2 @@
-/** What the machine itself can do, measured in the same run as Cairn: ring hop, force, sequential write, jitter. */
+/** Baselines of the machine ("floors" in the JSON), measured in the same run as Cairn: ring round trip, fsync, sequential write, jitter. */
 package io.cairn.bench.floor;

@@ -34,9 +34,9 @@ import java.util.stream.Collectors;
     description = "Backs up a cluster, or a running or stopped node. Only what is new is copied; what is reused is verified.",
     footer = {
         "",
-        "The backup has every write acknowledged before it began. The exceptions print a warning: the DIR of a cluster member gives",
-        "what that member has, and a snapshot directory alone gives its newest snapshot. 'cairn snapshot verify BACKUP' checks a",
-        "backup, and 'cairn restore' brings it back."
+        "The backup has every write acknowledged before it began. The exceptions print a warning: the DIR of a cluster member "
+            + "gives what that member has, and a snapshot directory alone gives its newest snapshot. 'cairn snapshot verify BACKUP' checks a "
+            + "backup, and 'cairn restore' brings it back."
     })
 final class BackupCommand implements Runnable {
     @ParentCommand

@@ -2,16 +2,16 @@ package io.cairn.engine.raft;
 
 /**
  * The decisions of one member. Its owner (the Sequencer in production, a test or a simulator otherwise) feeds it with facts and asks for decisions;
- * it does nothing by itself: no thread, clock, file, socket or chance of its own.
+ * it has no thread, clock, file, socket or source of randomness.
  *
  * <p><b>Facts</b> are time ({@link #onTime}), messages ({@link #onMessage}), changes of the log ({@link #log()}) and damage to it
- * ({@link #repair()}). <b>Decisions</b> are asked for: the promise to store ({@link #isPromisePending}), entries to log ({@link #isNoOpDue},
+ * ({@link #repair()}). <b>Decisions</b> are asked for: the hard state to store ({@link #isPromisePending}), entries to log ({@link #isNoOpDue},
  * {@link #configurationDue}), what to send to a peer ({@link #fill}), how far is committed ({@link #commitIndex}), which reads may be answered
  * ({@link #confirmedTicket}). A message that the network does not take now stays due: nothing queues in here.
  *
- * <p><b>Persist before send is structural:</b> a new promise (term, vote) is only {@linkplain #isPromisePending() pending} until the owner reports it
+ * <p><b>Persist before send is structural:</b> new hard state (term, vote) is {@linkplain #isPromisePending() pending} until the owner reports it
  * stored with {@link #onPromiseStored}; until then {@link #fill} hands out nothing and {@link #onMessage} takes nothing, and the role that follows
- * from the promise is taken afterwards. A crash between the two leaves a member that promised nothing, or one that promised and told nobody: both are
+ * from it is taken afterwards. A crash between the two leaves a member that stored nothing, or one that stored it and told nobody: both are
  * allowed (dissertation §3.8).
  *
  * <p><b>Commit</b> is the index that a quorum holds <i>by the configured durability level</i>, and only when the entry there is of the current term

@@ -1,2 +1,2 @@
-/** A stored log applied once more, to see whether a state machine makes the same state of it. Looks, and changes nothing. */
+/** Replays a stored log without changing it, to check that a state machine reaches the same state again. */
 package io.cairn.engine.replay;

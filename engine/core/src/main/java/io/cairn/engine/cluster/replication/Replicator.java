@@ -27,12 +27,12 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
 /**
- * The Sequencer's side towards the other members: gives the core what arrived, does to the log what the core makes of it, and sends what the core
- * has due, entries straight from the mapped segment. No decisions. Owner: the Sequencer's thread.
+ * Connects the Raft core to the log and the network: passes it incoming messages, changes the log as it decides, and sends the messages that are
+ * due, entries straight from the mapped segment. No decisions. Owner: the Sequencer's thread.
  *
- * <p>Crash argument: an entry is acknowledged only when {@code LogEvents.onDurable} covered it; a suffix is cut by the Syncer, durably, before the
- * core hears of it, and until then the core takes nothing. An entry whose chain does not continue this log's is of another history: the node stops,
- * since equal index and term must mean equal entries.
+ * <p>Crash argument: an entry is acknowledged only when {@code LogEvents.onDurable} covered it; a suffix is truncated by the Syncer, durably, before
+ * the core hears of it, and until then the core takes nothing. An entry whose chain does not continue this log's is of another history: the node
+ * stops, since equal index and term must mean equal entries.
  */
 public final class Replicator implements Transport.Receiver {
     private static final int RECEIVE_LIMIT = 64;

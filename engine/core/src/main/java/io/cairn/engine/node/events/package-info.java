@@ -1,4 +1,2 @@
-/**
- * What happens to a node, said in sentences through SLF4J: who looks for it on threads that nobody waits for, and the thread that calls the loggers.
- */
+/** Log messages about a node. Watchers derive them from what the agents publish, and a separate thread passes them to SLF4J. */
 package io.cairn.engine.node.events;

@@ -33,9 +33,9 @@ import java.util.List;
 
 /**
  * Everything a node has on disk, opened: the data directory's lock, the log, the snapshots, and the state as of the newest snapshot that is
- * whole. The entries behind it are applied by the pipeline.
+ * intact. The entries after it are applied by the pipeline.
  *
- * <p>Errors: {@link EngineException} with one line that says what is wrong, where, and the way out. Nothing stays open or locked then, and
+ * <p>Errors: {@link EngineException} with one line that says what is wrong, where, and the remedy. Nothing stays open or locked then, and
  * nothing that was stored is touched.
  */
 public final class NodeStorage implements AutoCloseable {

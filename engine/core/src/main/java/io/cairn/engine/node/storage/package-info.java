@@ -1,4 +1,2 @@
-/**
- * Opens what a node keeps on disk and puts the state together again: snapshot first, then the log behind it.
- */
+/** Opens the data directory and restores the state: the newest intact snapshot first, then the log after it. */
 package io.cairn.engine.node.storage;

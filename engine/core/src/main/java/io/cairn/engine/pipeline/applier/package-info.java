@@ -1,4 +1,2 @@
-/**
- * The Applier: does to the state what committed entries say, answers queries from it, and freezes or exchanges it between two entries.
- */
+/** The Applier: applies committed entries to the state, answers queries, and freezes or replaces the state between two entries. */
 package io.cairn.engine.pipeline.applier;

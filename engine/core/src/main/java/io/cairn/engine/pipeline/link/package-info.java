@@ -1,4 +1,2 @@
-/**
- * What joins clients and agents: positions that only grow, wake-ups, and mailboxes with one writer for each field. Knows no agent.
- */
+/** Communication between clients and agents: monotonic positions, wake-ups, and mailboxes with one writer for each field. */
 package io.cairn.engine.pipeline.link;

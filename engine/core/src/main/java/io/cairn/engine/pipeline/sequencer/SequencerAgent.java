@@ -45,12 +45,12 @@ import java.util.concurrent.TimeUnit;
  * The single writer: takes requests from the ingress ring, gives commands an index, a term and a time, appends them to the mapped segment,
  * feeds the protocol core and publishes what it decides to commit.
  *
- * <p>It never blocks: what must wait for the device is asked of the Syncer, a request that cannot be taken now stays in the ring (which then
+ * <p>It never blocks: blocking I/O is delegated to the Syncer, a request that cannot be taken now stays in the ring (which then
  * fills up and pushes back), a request that cannot be taken at all is refused at once.
  *
  * <p>Crash argument: a command is acknowledged only by the Applier, after {@code committed} covers it; {@code committed} moves only as far as
- * {@code LogEvents.onDurable} was told, and that is the forced position under {@code group}. A crash before that leaves a tail of the log that
- * was acknowledged to nobody, which recovery keeps or cuts, both rightly.
+ * {@code LogEvents.onDurable} was told, and that is the fsynced position under {@code group}. A crash before that leaves a tail of the log that
+ * was acknowledged to nobody, which recovery may keep or truncate.
  */
 public final class SequencerAgent implements Agent {
     private static final int INGRESS_LIMIT = 256;

@@ -49,11 +49,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a snapshot is due, has the Applier freeze the state, writes it in the background, and lets the log's prefix go.
+ * Decides when a snapshot is due, has the Applier freeze the state, writes it in the background, and has the log compacted.
  *
- * <p>Crash argument: a snapshot is begun only for an index that is durable here (it is forced first, at every durability level), so a crash
- * never leaves a snapshot ahead of its log; it becomes visible by one rename; and the log is released only afterwards, up to what the store
- * says it can do without. A crash between the two leaves more log than needed, which the next start releases.
+ * <p>Crash argument: a snapshot is begun only for an index that is durable here (it is fsynced first, at every durability level), so a crash
+ * never leaves a snapshot ahead of its log; it becomes visible by one rename; and the log is compacted only afterwards, up to the index
+ * that the store no longer needs. A crash between the two leaves more log than needed, which the next start compacts.
  *
  * <p>A snapshot of another member is restored beside the state in use while that goes on, and then handed to the Sequencer and the Applier
  * ({@link InstallHandover}). One that cannot be restored changes nothing; the crash argument is {@code InstallIntent}'s.

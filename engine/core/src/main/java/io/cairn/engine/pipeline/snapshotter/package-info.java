@@ -1,4 +1,2 @@
-/**
- * The Snapshotter: writes snapshots, sends and receives them, reads over what is on disk, and says up to where the log may go.
- */
+/** The Snapshotter: writes, transfers and scrubs snapshots, and decides how far the log may be compacted. */
 package io.cairn.engine.pipeline.snapshotter;

@@ -25,9 +25,9 @@ import org.agrona.concurrent.SystemNanoClock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The one agent that blocks on the device: forces groups of appended records, stores promises, releases the log's prefix.
+ * The one agent that blocks on the device: fsyncs groups of appended records, stores hard state, truncates and compacts the log.
  *
- * <p>Any failed force is fatal and never retried: the kernel marks the pages clean, a second force that succeeds proves nothing
+ * <p>Any failed fsync is fatal and never retried: the kernel marks the pages clean, a second fsync that succeeds proves nothing
  * (<i>Can Applications Recover from fsync Failures?</i>, ATC'20). The exception leaves {@link #doWork()} and stops the node.
  */
 public final class SyncerAgent implements Agent {

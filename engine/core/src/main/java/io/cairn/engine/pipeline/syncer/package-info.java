@@ -1,4 +1,2 @@
-/**
- * The Syncer: does for the other agents what must wait for the device, and says when a force begins.
- */
+/** The Syncer: does the blocking log I/O for the other agents, and decides when a group commit begins. */
 package io.cairn.engine.pipeline.syncer;
