@@ -23,7 +23,6 @@ final class SnapshotMerger {
     private final SnapshotChain chain;
     private final ChainPages pages;
     private final SnapshotBuild build;
-    private final long bytesExpected;
     private long bytesWritten;
     private boolean pagesDone;
     private boolean filesQueued;
@@ -68,7 +67,6 @@ final class SnapshotMerger {
         }
         pages = opened;
         build = started;
-        bytesExpected = (long)buffers.stored().cardinality() * top.pages().pageSize();
     }
 
     private static SnapshotManifest.Builder manifest(
@@ -98,11 +96,6 @@ final class SnapshotMerger {
 
     SnapshotManifest top() {
         return top;
-    }
-
-    /** Bytes of pages that it writes in all. */
-    long bytesExpected() {
-        return bytesExpected;
     }
 
     long bytesWritten() {

@@ -48,7 +48,6 @@ final class StableFile implements AutoCloseable {
     private final UnsafeBuffer page = new UnsafeBuffer(BufferUtil.allocateDirectAligned(PAGE_LENGTH, BitUtil.CACHE_LINE_LENGTH));
     private final FileBytes bytes = new FileBytes(PAGE_LENGTH);
     private final long[] sequences = new long[RECORD_COUNT];
-    private int repaired;
     private final LogHealth health;
 
     private StableFile(final StorageFile file, final LogHealth health) {
@@ -133,7 +132,6 @@ final class StableFile implements AutoCloseable {
      */
     synchronized void load(final int record, final UnsafeBuffer dst) {
         long newest = -1;
-        boolean agreed = true;
         bytes.open(file, FILE_LENGTH);
         for (int slot = 0; slot < 2; slot++) {
             final long first = read(record, slot, 0, dst, newest);
@@ -148,7 +146,6 @@ final class StableFile implements AutoCloseable {
                         "); the latest term and vote may be lost",
                     "restore the file from a copy");
             }
-            agreed &= first == second;
         }
         // What was read may be in the page cache only (a force that failed marks pages clean), and a damaged copy is one too few: write the newest
         // everywhere and force it before anybody relies on it.
@@ -156,18 +153,10 @@ final class StableFile implements AutoCloseable {
         put(record, dst, newest + 2);
         file.force();
         sequences[record] = newest + 2;
-        repaired += agreed ? 0 : 1;
     }
 
     Path path() {
         return file.path();
-    }
-
-    /**
-     * Was a copy made whole again when the file was read?
-     */
-    int repaired() {
-        return repaired;
     }
 
     /**

@@ -62,10 +62,6 @@ final class SimulatedContent {
         regions--;
     }
 
-    boolean isMapped() {
-        return regions > 0;
-    }
-
     void resize(final long sizeBytes) {
         if (sizeBytes > cache.capacity()) {
             if (regions > 0) {

@@ -135,16 +135,4 @@ public final class RecordDescriptor {
     public static boolean isLengthPossible(final int length, final int available) {
         return length >= HEADER_LENGTH && length <= available;
     }
-
-    /** The name of a type, for people. */
-    public static String typeName(final int type) {
-        return switch (type) {
-            case COMMAND -> "COMMAND";
-            case NO_OP -> "NO_OP";
-            case CONFIGURATION -> "CONFIGURATION";
-            case TICK -> "TICK";
-            case SESSION -> "SESSION";
-            default -> "TYPE_" + type;
-        };
-    }
 }

@@ -28,8 +28,4 @@ final class HistoryRecorder {
     long longestSilenceNs() {
         return longestSilenceNs;
     }
-
-    long count(final Operation.Outcome outcome) {
-        return operations.stream().filter(operation -> outcome == operation.outcome()).count();
-    }
 }

@@ -45,10 +45,6 @@ final class Outbox {
         }
     }
 
-    void clear(final int peer, final int type) {
-        slots[peer].due &= ~bit(type);
-    }
-
     void preVote(final int peer, final long term) {
         slots[peer].preVoteTerm = term;
         slots[peer].due |= bit(Message.PRE_VOTE);

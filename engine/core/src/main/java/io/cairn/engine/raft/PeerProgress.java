@@ -34,7 +34,6 @@ public final class PeerProgress {
     boolean probeSent;
     boolean snapshotSending;
     long snapshotIndex;
-    long lastHeardNs;
     /** Rounds of catching up (§4.2.1): a round ends when all is held that the leader had when it began. */
     long roundTarget;
     long roundStartNs;
@@ -61,7 +60,6 @@ public final class PeerProgress {
         match = 0;
         commitSent = 0;
         commitDue = false;
-        lastHeardNs = nowNs;
         roundTarget = lastIndex;
         roundStartNs = nowNs;
         caughtUp = false;

@@ -311,11 +311,6 @@ public final class SnapshotSender implements AutoCloseable {
         return source.index();
     }
 
-    /** @return who receives. */
-    public int peer() {
-        return peer;
-    }
-
     @Override
     public void close() {
         stream.close();

@@ -494,16 +494,6 @@ public final class AeronTransport implements Transport {
         return logLinks[id] != null && logLinks[id].isConnected() && controlLinks[id].isConnected();
     }
 
-    /** @return links that had to be built again. */
-    public long rebuiltCount() {
-        long count = 0;
-        for (long rest = linked; rest != 0; rest &= rest - 1) {
-            final int id = Long.numberOfTrailingZeros(rest);
-            count += controlLinks[id].rebuiltCount() + logLinks[id].rebuiltCount();
-        }
-        return count;
-    }
-
     @Override
     public void close() {
         link(0);

@@ -637,11 +637,6 @@ public final class NodeStorage implements AutoCloseable {
         return Math.max(appliedIndex, log.firstIndex() - 1);
     }
 
-    /** @return term of {@link #appliedIndex()}. */
-    public long appliedTerm() {
-        return appliedTerm;
-    }
-
     /** @return whether the other members must prove who they are. */
     public AuthRequiredMarker proofMark() {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory());

@@ -76,7 +76,6 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private long lostSessionId = NO_SESSION;
     private long sessionTimeoutNs;
     private long sessionSentNs;
-    private long droppedCount;
 
     RemoteLink(final RemoteAgent agent, final RemoteSettings settings, final LeaderSearch search) {
         this.agent = agent;
@@ -456,7 +455,6 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         final int claim = replies.tryClaim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + bodyLength);
         if (claim < 0) {
             // A client that keeps to its window always has room.
-            droppedCount++;
             return;
         }
         ReplyDescriptor.encodeHeader(replies.buffer(), claim, correlationId, index, replyStatus);
@@ -476,10 +474,6 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         if (connection != null) {
             onLost();
         }
-    }
-
-    long droppedCount() {
-        return droppedCount;
     }
 
     /** Its client has left, and reads no answer any more. Any thread, once this link does no more work. */
