@@ -60,6 +60,9 @@ final class CheckHistoryCommand implements Callable<Integer> {
         }
         DataOptions.require(spec.commandLine(), file != null, "Missing required parameter: 'FILE'");
         final List<Operation> history = read();
+        if (history.isEmpty()) {
+            throw new BenchException(file + " contains no operations, so there is nothing to check");
+        }
         final Verdict verdict = new LinearizabilityChecker(budget).check(history);
         write(verdict);
         return switch (verdict.answer()) {

@@ -133,6 +133,14 @@ final class CheckHistoryTest {
     }
 
     @Test
+    void shouldRefuseAHistoryWithoutOperations() throws IOException {
+        assertEquals(1, check(""));
+        assertEquals(1, check(HistoryFile.header()));
+        assertEquals("", out.toString());
+        assertTrue(err.toString().contains("contains no operations"), err.toString());
+    }
+
+    @Test
     void shouldSayThatTheFileIsMissing() {
         assertEquals(1, execute(List.of("check-history", directory.resolve("none").toString())));
         assertTrue(err.toString().contains("no such file"), err.toString());
