@@ -128,9 +128,4 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     public void onAdminReply(final long ofContext, final UnsafeBuffer body) {
         reply = decoder.apply(body);
     }
-
-    @Override
-    public void onReplies(final UnsafeBuffer body) {
-        // Such a connection carries no commands.
-    }
 }

@@ -37,13 +37,15 @@ final class MemberConnection {
         FINDING, GREETING, GREETED, ANSWERING, ANSWERED, OPEN, CLOSED
     }
 
-    /** Takes what a member says. */
+    /** Takes what a member says; what was not asked for is ignored. */
     interface Listener {
         /** Replies, as entries. */
-        void onReplies(UnsafeBuffer body);
+        default void onReplies(final UnsafeBuffer body) {
+        }
 
         /** The answer to an administrative request. */
-        void onAdminReply(long context, UnsafeBuffer body);
+        default void onAdminReply(final long context, final UnsafeBuffer body) {
+        }
     }
 
     private static final int FRAGMENTS_LIMIT = 64;

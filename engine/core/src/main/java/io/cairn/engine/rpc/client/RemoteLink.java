@@ -188,7 +188,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
                 endWithSession(sequence);
             } else if (store.state(sequence) != RequestStore.DONE && store.type(sequence) == IngressDescriptor.KEEP_ALIVE_SESSION) {
                 // A sync: the writes that it was to cover are in the old history.
-                deliver(sequence, ReplyStatus.UNKNOWN, NO_INDEX, keepAlive, 0, 0);
+                fail(sequence, ReplyStatus.UNKNOWN);
             }
         }
     }
@@ -199,7 +199,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private void endWithSession(final long sequence) {
         final boolean isUnknown = store.isSessionCommand(sequence) && store.isAttempted(sequence);
-        deliver(sequence, isUnknown ? ReplyStatus.UNKNOWN : ApplyStatus.SESSION_EXPIRED, NO_INDEX, keepAlive, 0, 0);
+        fail(sequence, isUnknown ? ReplyStatus.UNKNOWN : ApplyStatus.SESSION_EXPIRED);
     }
 
     private void onLost() {
@@ -225,10 +225,10 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     /** What is to become of a request that a lost connection left open. */
     private void settle(final long sequence) {
         if (store.isDoomed(sequence)) {
-            deliver(sequence, ApplyStatus.SESSION_GAP, NO_INDEX, keepAlive, 0, 0);
+            fail(sequence, ApplyStatus.SESSION_GAP);
         } else if (store.state(sequence) == RequestStore.SENT) {
             if (store.isUnrepeatable(sequence)) {
-                deliver(sequence, ReplyStatus.UNKNOWN, NO_INDEX, keepAlive, 0, 0);
+                fail(sequence, ReplyStatus.UNKNOWN);
             } else {
                 store.attempted(sequence);
                 store.waits(sequence);
@@ -378,7 +378,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         final long sequence, final int status, final long index, final DirectBuffer body, final int offset, final int length) {
         final int type = store.type(sequence);
         if (type == IngressDescriptor.COMMAND && (index < 0 || status == ApplyStatus.SESSION_EXPIRED)) {
-            deliver(sequence, ReplyStatus.UNKNOWN, NO_INDEX, body, offset, 0);
+            fail(sequence, ReplyStatus.UNKNOWN);
         } else if (type == IngressDescriptor.CLOSE_SESSION && status == ApplyStatus.SESSION_EXPIRED) {
             deliver(sequence, ApplyStatus.OK, index, body, offset, 0);
         } else {
@@ -407,7 +407,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         if (store.isSessionCommand(sequence)) {
             doomBehind(sequence);
         }
-        deliver(sequence, status, NO_INDEX, keepAlive, 0, 0);
+        fail(sequence, status);
     }
 
     /** The client uses the serial again: what it sent behind it is a gap, and will not be sent any more. */
@@ -416,7 +416,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         for (long sequence = refused + 1, tail = store.tail(); sequence < tail; sequence++) {
             if (store.state(sequence) != RequestStore.DONE && store.isSessionCommand(sequence) && store.sessionId(sequence) == session) {
                 if (store.state(sequence) == RequestStore.WAITING) {
-                    deliver(sequence, ApplyStatus.SESSION_GAP, NO_INDEX, keepAlive, 0, 0);
+                    fail(sequence, ApplyStatus.SESSION_GAP);
                 } else {
                     store.doom(sequence);
                 }
@@ -431,13 +431,17 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             final boolean isUnknown = store.type(sequence) != IngressDescriptor.QUERY &&
                 (store.state(sequence) == RequestStore.SENT || store.isAttempted(sequence));
             if (isUnknown) {
-                deliver(sequence, ReplyStatus.UNKNOWN, NO_INDEX, keepAlive, 0, 0);
+                fail(sequence, ReplyStatus.UNKNOWN);
             } else {
                 refuse(sequence, ReplyStatus.UNAVAILABLE);
             }
             work++;
         }
         return work;
+    }
+
+    private void fail(final long sequence, final int status) {
+        deliver(sequence, status, NO_INDEX, keepAlive, 0, 0);
     }
 
     private void deliver(
@@ -462,11 +466,6 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             replies.buffer().putBytes(claim + ReplyDescriptor.HEADER_LENGTH, body, offset, bodyLength);
         }
         replies.commit(claim);
-    }
-
-    @Override
-    public void onAdminReply(final long context, final UnsafeBuffer body) {
-        // Not asked for here.
     }
 
     /** The network is made anew: what it carried is lost. */

@@ -1,7 +1,6 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.rpc.protocol.CloseReason;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
@@ -124,15 +123,5 @@ final class Standbys implements MemberConnection.Listener {
         while (present != 0) {
             drop(Long.numberOfTrailingZeros(present));
         }
-    }
-
-    @Override
-    public void onReplies(final UnsafeBuffer body) {
-        // No requests were made.
-    }
-
-    @Override
-    public void onAdminReply(final long context, final UnsafeBuffer body) {
-        // No requests were made.
     }
 }
