@@ -371,8 +371,8 @@ public final class Replicator implements Transport.Receiver {
         follow(configurations.current());
     }
 
-    /** While the log must rest: only what keeps the network alive. @return amount of work done. */
-    public int rest() {
+    /** Moves datagrams, and touches neither the core nor the log. @return amount of work done. */
+    public int runNetwork() {
         return transport.doWork();
     }
 

@@ -54,6 +54,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SequencerAgent implements Agent {
     private static final int INGRESS_LIMIT = 256;
+    private static final int LONG_BATCH_ENTRIES = 16;
     private static final long LOOK_NS = 500_000;
     private static final int STANDING_MASK = 15;
 
@@ -157,7 +158,7 @@ public final class SequencerAgent implements Agent {
         if (installations != null) {
             work += install();
             if (installations.isLogBusy()) {
-                return work + replicator.rest();
+                return work + replicator.runNetwork();
             }
         }
         if (replicator == null ? isNewMillisecond() : isTimeToLook()) {
@@ -174,7 +175,13 @@ public final class SequencerAgent implements Agent {
         tail.publish();
         publishTaken();
         work += advanceCommit();
-        return replicator == null ? work : work + replicator.send();
+        return replicator == null ? work : work + send();
+    }
+
+    /** The Applier may run next on this thread. Before a long batch, the messages go on the wire, so that the other members work meanwhile. */
+    private int send() {
+        final int sent = replicator.send();
+        return sent > 0 && committed - positions.applied.get() >= LONG_BATCH_ENTRIES ? sent + replicator.runNetwork() : sent;
     }
 
     /**
