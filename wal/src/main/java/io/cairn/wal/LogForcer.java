@@ -99,10 +99,17 @@ final class LogForcer {
                 if (next != null && segment.lastIndex() <= target) {
                     final long last = segment.lastIndex();
                     activate(segment);
-                    advanceTo(last);
-                    letGo(segment);
-                    forceRecords(segment, offset);
-                    seal(segment);
+                    if (segment.isSealed()) {
+                        // Its footer proves that it is durable. Recovery has not read its records, so their pages may be unreadable.
+                        index = last;
+                        lastTerm = next.prevTerm();
+                        lastChain = next.prevChain();
+                    } else {
+                        advanceTo(last);
+                        letGo(segment);
+                        forceRecords(segment, offset);
+                        seal(segment);
+                    }
                     segment = next;
                     offset = SegmentDescriptor.RECORDS_OFFSET;
                 } else if (onlyFull) {
@@ -209,7 +216,7 @@ final class LogForcer {
     }
 
     private void seal(final Segment full) {
-        if (full.isSealed() || faulty.isAnyIn(full)) {
+        if (faulty.isAnyIn(full)) {
             // A footer says that every record was forced: it is written when the damaged ones are back.
             return;
         }

@@ -157,6 +157,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /**
      * Nothing above the floor counts as durable until it was written and forced again: after a failed force the page cache calls lost pages clean.
+     * Sealed segments are left alone, also after one that has lost its footer: their records were forced before their footers were written.
      */
     private void forceRecovered(final RecoveredLog found, final Segment tail, final int end, final long generation) {
         final long last = found.end.index();
@@ -166,11 +167,16 @@ public final class WriteAheadLog implements AutoCloseable {
             return;
         }
         for (Segment segment = unsealed; segment != null; segment = segment.next()) {
-            segment.markDirty(segment == tail ? end : segment.length());
+            if (!segment.isSealed()) {
+                segment.markDirty(segment == tail ? end : segment.length());
+            }
         }
         forcer.standAt(
             unsealed, unsealed.firstRecordOffset(), unsealed.firstRecordIndex() - 1, unsealed.prevTerm(), unsealed.prevChain(), generation);
-        forcer.force(false);
+        forcer.force(tail.isSealed());
+        if (tail.isSealed()) {
+            forcer.standAt(tail, end, last, found.end.term(), (int)found.end.chain(), generation);
+        }
         forcer.activate(tail);
     }
 

@@ -108,6 +108,48 @@ class UnreadableSectorTest {
         assertAlive();
     }
 
+    /** Loses power at every step of the segment rolls, so that the last segment is a sealed one in some of the logs. */
+    @Test
+    void shouldNotTouchSealedSegmentsAfterOneThatHasLostItsFooter() {
+        final List<SimulatedStorageIo> images = new ArrayList<>();
+        fixture.open();
+        fixture.appendAll(1, ENTRIES / 2, 1);
+        fixture.log.force();
+        disk.observer((number, operation, path) -> images.add(disk.afterPowerLoss(number)));
+        fixture.appendAll(ENTRIES / 2 + 1, ENTRIES, 1);
+        fixture.log.force();
+        fixture.log.close();
+        int sealedTails = 0;
+        for (final SimulatedStorageIo image : images) {
+            try (image) {
+                sealedTails += damageSealedSegments(image) ? 1 : 0;
+                final LogFixture reopened = new LogFixture(DIR, image);
+                final long last = reopened.open().lastIndex();
+                assertTrue(last >= ENTRIES / 2);
+                reopened.appendAll(last + 1, last + 1, 2);
+                reopened.log.force();
+                reopened.log.close();
+                assertEquals(last + 1, reopened.open().lastIndex());
+                reopened.checkAll(last + 1, last + 1, 2);
+                reopened.log.close();
+                assertTrue(image.files().stream().noneMatch(image::isUnreadableTouched), "the process has ended");
+            }
+        }
+        assertTrue(sealedTails > 0);
+    }
+
+    /** Damages the footer of the first sealed segment, and makes records of the others unreadable. @return whether the last segment is sealed. */
+    private static boolean damageSealedSegments(final SimulatedStorageIo image) {
+        final List<SegmentSummary> named = new WalInspector(image, DIR).segments().stream()
+            .filter(segment -> SegmentNames.isActive(segment.file().getFileName().toString())).toList();
+        final List<Path> sealed = named.stream().filter(segment -> segment.state() == SegmentSummary.State.SEALED).map(SegmentSummary::file).toList();
+        assertTrue(sealed.size() > 1, named::toString);
+        final int footer = LogFixture.SEGMENT_BYTES - SegmentDescriptor.footerLength(LogFixture.SEGMENT_BYTES);
+        image.damage(sealed.get(0), footer, (byte)~image.byteAt(sealed.get(0), footer));
+        sealed.subList(1, sealed.size()).forEach(file -> image.damageUnreadable(file, SegmentDescriptor.RECORDS_OFFSET, 1));
+        return sealed.size() == named.size();
+    }
+
     @Test
     void shouldWriteAnewWhatCannotBeReadOfTheLastSegmentAndHoldsNoEntry() {
         final List<RecordSummary> records = write();
