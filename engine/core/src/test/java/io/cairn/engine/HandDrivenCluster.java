@@ -10,6 +10,7 @@ import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.fsm.StateMachine;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -49,6 +50,7 @@ final class HandDrivenCluster implements AutoCloseable {
     private final Random random = new Random(7);
     private final Map<String, String> settings = new TreeMap<>();
     private final Map<Integer, String> places = new TreeMap<>();
+    private final Map<Integer, StorageIo> disks = new TreeMap<>();
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[KEY_LENGTH]);
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[120]);
     private String machineName;
@@ -76,6 +78,11 @@ final class HandDrivenCluster implements AutoCloseable {
     HandDrivenCluster set(final String name, final String to) {
         settings.put(name, to);
         return this;
+    }
+
+    /** From its next start on, the member has this disk instead of real files. */
+    void disk(final int id, final StorageIo disk) {
+        disks.put(id, disk);
     }
 
     /** The network carries no longer record from now on. */
@@ -144,6 +151,9 @@ final class HandDrivenCluster implements AutoCloseable {
             .set("log.trailing.entries", "1000000")
             .set("log.tick.interval", "100ms");
         settings.forEach(context::set);
+        if (disks.containsKey(id)) {
+            context.storageIo(disks.get(id));
+        }
         if (machineName != null) {
             context.stateMachine(machineName, machineSupplier);
         }
@@ -294,6 +304,14 @@ final class HandDrivenCluster implements AutoCloseable {
                 assertEquals(
                     ReplyStatus.OK, await(client, client.put(AsyncKeyValue.DEFAULT_TABLE, key, 0, KEY_LENGTH, value, 0, value.capacity())));
             }
+        }
+    }
+
+    /** Acknowledged. */
+    void put(final byte[] keyBytes, final byte[] valueBytes) {
+        try (AsyncKeyValue client = members[leader()].newClient()) {
+            assertEquals(ReplyStatus.OK, await(client, client.put(
+                AsyncKeyValue.DEFAULT_TABLE, new UnsafeBuffer(keyBytes), 0, keyBytes.length, new UnsafeBuffer(valueBytes), 0, valueBytes.length)));
         }
     }
 

@@ -38,6 +38,10 @@ public final class MemberCore {
             configurations.belongTo(settings.initial().clusterId());
         }
         checkOwner(configurations.current().membership());
+        if (storage.needsSnapshot() && configurations.current().membership().members() == 1L << settings.selfId()) {
+            // Either nobody can send a snapshot, or the missing entries added members and this one must not elect itself.
+            throw new EngineException(storage.describeGap() + "; if this member has peers, start it with an empty directory instead");
+        }
         logTerms = new LogTerms(log, configurations);
         core = new RaftCore(settings.selfId(), settings.raftSettings(), logTerms);
     }

@@ -381,9 +381,7 @@ public final class NodeStorage implements AutoCloseable {
                     damagedSnapshots() + ": requesting a snapshot from the other members");
                 return;
             }
-            throw new EngineException(
-                "the log starts at entry " + log.firstIndex() + " but the newest intact snapshot ends at entry " + appliedIndex +
-                    ": entries between are missing; " + missingSnapshots());
+            throw new EngineException(describeGap());
         }
         if (log.lastIndex() < appliedIndex) {
             throw new EngineException(
@@ -407,6 +405,12 @@ public final class NodeStorage implements AutoCloseable {
             log.relievePrefix(appliedIndex);
             log.allocator().doWork();
         }
+    }
+
+    /** @return why a node that {@link #needsSnapshot()} cannot start by itself, and the remedy. */
+    public String describeGap() {
+        return "the log starts at entry " + log.firstIndex() + " but the newest intact snapshot ends at entry " + appliedIndex +
+            ": entries between are missing; " + missingSnapshots();
     }
 
     private String missingSnapshots() {

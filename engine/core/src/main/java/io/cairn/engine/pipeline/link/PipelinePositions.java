@@ -29,6 +29,8 @@ public final class PipelinePositions {
     public final Position readAborted = new Position(0);
     /** Writer: Sequencer. 1 while a damaged entry can only come back with a snapshot of another member. */
     public final Position snapshotWanted = new Position(0);
+    /** Writer: Sequencer. 1 while the configuration has another member, which could send a snapshot. */
+    public final Position hasPeers = new Position(0);
     /** Writer: Applier. Last entry applied. */
     public final Position applied;
     /** Writer: Applier. Last entry in a state that is being rebuilt after damage and has not caught up with {@link #applied}; else -1. */

@@ -147,6 +147,7 @@ public final class SequencerAgent implements Agent {
         tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability);
         requests = new RequestAdmission(settings, member, path, tail, ticks, queries, reports);
         lastLookNs = nanoClock.nanoTime() - LOOK_NS;
+        publishPeers();
         // At once: a wall clock that is set before the first cycle would count as one that was set while the node was off.
         logClock.update(epochClock.time(), nanoClock.nanoTime() + counts.sleptNs.get(), false);
         committed = core.commitIndex();
@@ -288,6 +289,7 @@ public final class SequencerAgent implements Agent {
         counts.unrepairableEntry.set(core.repair().unrepairableIndex());
         positions.snapshotWanted.set(core.repair().snapshotSource() == RaftCore.NONE ? 0 : 1);
         positions.leading.set(core.servesReads() ? 1 : 0);
+        publishPeers();
         counts.monotonicOffsetMs.set(logClock.monotonicOffsetMs());
         counts.clockOffsetMs.set(logClock.offsetMs());
         clockKeeper.onTime(logClock.offsetMs(), lastLookNs);
@@ -299,6 +301,10 @@ public final class SequencerAgent implements Agent {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
         return work;
+    }
+
+    private void publishPeers() {
+        positions.hasPeers.set(replicator != null && core.membership().members() != 1L << selfId ? 1 : 0);
     }
 
     /** The first entry of a term, by which this node says what log time is. */

@@ -39,7 +39,6 @@ final class CacheUpkeep {
     private final SyncerRequests syncer;
     private final ApplierRequests applier;
     private final EngineStatistics statistics;
-    private final boolean isMember;
     private long retiredBytesBefore;
     private boolean isUnderPressure;
     private long dirtyNs;
@@ -50,15 +49,13 @@ final class CacheUpkeep {
         final PipelinePositions positions,
         final SyncerRequests syncer,
         final ApplierRequests applier,
-        final EngineStatistics statistics,
-        final boolean isMember) {
+        final EngineStatistics statistics) {
         this.storage = storage;
         this.policy = policy;
         this.positions = positions;
         this.syncer = syncer;
         this.applier = applier;
         this.statistics = statistics;
-        this.isMember = isMember;
         store = storage.snapshots();
     }
 
@@ -119,14 +116,15 @@ final class CacheUpkeep {
         final List<SnapshotFinding> found = store.takeDamage(storage.state().tables().arena());
         final SnapshotFinding finding = found.get(0);
         final long firstIndex = Math.max(storage.log().firstIndex(), syncer.releaseBelow());
-        if (!isMember && store.newestIndexWithout(finding.snapshot()) + 1 < storage.log().firstIndex()) {
+        final boolean hasPeers = positions.hasPeers.get() != 0;
+        if (!hasPeers && store.newestIndexWithout(finding.snapshot()) + 1 < storage.log().firstIndex()) {
             throw unrecoverable(finding);
         }
         store.setAside(finding);
         final NodeState restored = storage.restoreAtMost(positions.applied.get());
-        // A release of the log may be under way. A member can do without; a single node has to try.
-        final boolean isContinued = restored.index() + 1 >= (isMember ? firstIndex : storage.log().firstIndex());
-        if (!isContinued && !isMember) {
+        // A release of the log may be under way. A member with peers can do without; a node that is alone has to try.
+        final boolean isContinued = restored.index() + 1 >= (hasPeers ? firstIndex : storage.log().firstIndex());
+        if (!isContinued && !hasPeers) {
             restored.close();
             throw unrecoverable(finding);
         }

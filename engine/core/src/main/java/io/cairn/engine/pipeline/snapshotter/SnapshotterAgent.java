@@ -178,7 +178,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         relief = new FullDiskCompaction(log, store, policy, syncerRequests, logNeededFrom);
         release = new LogRelease(configuration, log, store, syncerRequests, logNeededFrom);
         schedule = new SnapshotSchedule(configuration, policy, storage, positions, counts, nanoClock.nanoTime());
-        cache = new CacheUpkeep(storage, policy, positions, syncer, applier, statistics, transport != null);
+        cache = new CacheUpkeep(storage, policy, positions, syncer, applier, statistics);
         compaction = new Compaction(storage, policy, release);
         pace = transfers == null || !settings.backgroundThreads() || transferBytesPerSecond == 0 ? null :
             new InstallPace(transferBytesPerSecond, nanoClock, transfers.receiver()::whileBusy);
