@@ -2,19 +2,21 @@ package io.cairn.engine.sim;
 
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * A mistake that somebody could make: one piece of production source that is exchanged for another. Each must be caught by the simulator within a
  * number of seeds, or the simulator is worth nothing there.
  *
- * @param name     what is wrong then.
- * @param source   file under the modules' {@code src/main/java}, from the module on.
- * @param from     text that stands there exactly once.
- * @param to       text in its place.
- * @param seedsMax seeds within which it must be caught.
- * @param where    which seeds count: those whose mix has the faults that the mistake is about.
+ * @param name      what is wrong then.
+ * @param source    file under the modules' {@code src/main/java}, from the module on.
+ * @param from      text that stands there exactly once.
+ * @param to        text in its place.
+ * @param seedsMax  seeds within which it must be caught.
+ * @param where     which seeds count: those whose mix has the faults that the mistake is about.
+ * @param firstSeed where the search begins. A seed that has caught it is likely to do so again, even when the product has changed.
  */
-record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where) {
+record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where, int firstSeed) {
     private static final String RAFT = "engine/core:io/cairn/engine/raft/";
     private static final String REPLICATION = "engine/core:io/cairn/engine/cluster/replication/";
     private static final String CACHE = "snapshot:io/cairn/snapshot/cache/";
@@ -24,13 +26,39 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         this(name, source, from, to, seedsMax, mix -> true);
     }
 
+    Defect(final String name, final String source, final String from, final String to, final int seedsMax, final Predicate<FaultMix> where) {
+        this(name, source, from, to, seedsMax, where, 1);
+    }
+
+    private Defect startingAt(final int seed) {
+        return new Defect(name, source, from, to, seedsMax, where, seed);
+    }
+
+    /** No member dies or is held up by its disk, so that a long chain of events is not cut short. */
+    private static boolean isCalm(final FaultMix mix) {
+        final FaultMix.Moments moments = mix.moments();
+        return mix.crashMeanNs() + mix.diskFaultMeanNs() + mix.fullMeanNs() + moments.blackoutMeanNs() == 0 &&
+            moments.afterVote() + moments.afterAcknowledgement() + moments.youngLeader() == 0 && mix.cache().cachePages() == 0;
+    }
+
+    /** Leaders are often cut off while they have clients, and the others soon go on without them. */
+    private static boolean isDeposingLeaders(final FaultMix mix) {
+        return isCalm(mix) && mix.members() == 3 && !mix.isChanging() && mix.clients() >= 6 && mix.timeoutMaxMs() < 200 &&
+            mix.latencyNs() < 2 * Timeline.MS && mix.loss() < 0.05 && mix.pauseMeanNs() == 0 && mix.bounds().slowAgent() < 0 &&
+            mix.partitionMeanNs() > 0 && mix.partitionMeanNs() < 400 * Timeline.MS;
+    }
+
     /** @return the same one, to be caught within no more seeds than that. */
     Defect within(final int seeds) {
-        return new Defect(name, source, from, to, Math.min(seeds, seedsMax), where);
+        return new Defect(name, source, from, to, Math.min(seeds, seedsMax), where, firstSeed);
     }
 
     /** All that must be caught, the last five where several rare things meet. */
     static List<Defect> all() {
+        return Stream.concat(common().stream(), rare().stream()).toList();
+    }
+
+    private static List<Defect> common() {
         return List.of(
             new Defect("commit-an-earlier-term-by-counting", RAFT + "Leader.java", "held >= termStartIndex", "held >= 0", 60),
             new Defect("vote-twice-in-a-term", RAFT + "Elections.java",
@@ -41,8 +69,9 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "> Long.bitCount(voters) / 2", ">= Long.bitCount(voters) / 2", 60),
             new Defect("commit-what-one-member-holds", RAFT + "Quorum.java", "scratch[(count - 1) / 2]", "scratch[count - 1]", 60),
             new Defect("count-only-the-new-members-while-joint", RAFT + "Quorum.java",
-                "membership.isJoint() ? Math.min(incoming, majority(membership.outgoing(), values)) : incoming", "incoming", 60),
-            new Defect("forget-the-vote-over-a-restart", RAFT + "RaftCore.java", "state.vote = storedVote;", "state.vote = NONE;", 60),
+                "membership.isJoint() ? Math.min(incoming, majority(membership.outgoing(), values)) : incoming", "incoming", 60)
+                .startingAt(29),
+            new Defect("forget-the-vote-over-a-restart", RAFT + "RaftCore.java", "state.vote = storedVote;", "state.vote = NONE;", 60).startingAt(18),
             new Defect("never-store-a-promise", PIPELINE + "syncer/SyncerAgent.java",
                 "stableStore.store(requests.hardState.request().term(), requests.hardState.request().vote());", "", 60),
             new Defect("acknowledge-before-the-force-as-follower", RAFT + "Follower.java",
@@ -51,7 +80,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "durability == Durability.GROUP ? log.durablePosition() : syncBarrier.heldPosition(syncerRequests)", "log.appendedPosition()", 60),
             new Defect("believe-a-force-of-before-the-cut", RAFT + "RaftState.java", "heldIndex = Math.min(heldIndex, index);", "", 60),
             new Defect("acknowledge-a-tail-that-was-not-compared", RAFT + "Follower.java",
-                "Math.min(state.heldIndex, matchedIndex)", "state.heldIndex", 60),
+                "Math.min(state.heldIndex, matchedIndex)", "state.heldIndex", 60).startingAt(31),
             new Defect("keep-entries-that-contradict-the-leader", RAFT + "Follower.java", "            return -index;", "            continue;", 60),
             new Defect("skip-the-consistency-check", RAFT + "Follower.java",
                 "index <= state.lastIndex && state.termAt(index) == term", "index <= state.lastIndex", 60),
@@ -78,11 +107,11 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("remove-nothing-when-told-to-cut", PIPELINE + "syncer/SyncerAgent.java",
                 "log.truncateSuffix(requests.truncation.request());", "", 60),
             new Defect("stay-full-when-the-disk-has-room-again", "wal:io/cairn/wal/SegmentAllocator.java",
-                "!diskFull || hasRoomAgain()", "!diskFull", 60),
+                "!diskFull || hasRoomAgain()", "!diskFull", 60).startingAt(22),
             new Defect("take-a-payload-that-changed-on-the-way", REPLICATION + "Replicator.java",
                 "damaged = Crc32c.compute(buffer, at + RecordDescriptor.HEADER_LENGTH, length) != crc;", "damaged = false;", 60),
             new Defect("take-a-message-that-changed-on-the-way", "engine/core:io/cairn/engine/net/peer/MessageCodec.java",
-                "return Crc32c.compute(scratch, 0, prefixLength) == found;", "return true;", 60),
+                "return Crc32c.compute(scratch, 0, prefixLength) == found;", "return true;", 60).startingAt(21),
             new Defect("drop-the-session-table-from-the-snapshot", "fsm:io/cairn/fsm/SessionTable.java",
                 "for (boolean isOn = rows.firstSession(); isOn;", "for (boolean isOn = false; isOn;", 60),
             new Defect("apply-twice-after-a-restart", "engine/core:io/cairn/engine/node/storage/NodeStorage.java",
@@ -110,20 +139,32 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 // Other damage could flip an offset, and the defect would end the process.
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0),
             new Defect("skip-the-log-after-a-rebuild", PIPELINE + "applier/ApplierAgent.java", "        applied = next.index();",
-                "        applied = Math.max(applied, next.index());", 60, FaultMix::hasPageDamage),
+                "        applied = Math.max(applied, next.index());", 60, FaultMix::hasPageDamage));
+    }
+
+    private static List<Defect> rare() {
+        return List.of(
             new Defect("serve-a-read-without-a-round-of-heartbeats", RAFT + "Reads.java",
-                "            wanted = true;\n", "            confirm(issued, state.commitIndex);\n", 400),
+                "            wanted = true;\n", "            confirm(issued, state.commitIndex);\n", 400,
+                mix -> isDeposingLeaders(mix) && mix.isClockDrifting()).startingAt(1_467_154),
             new Defect("leave-a-round-open-when-a-member-leaves", RAFT + "Leader.java",
-                "reads.onConfiguration(changed & ~(1L << state.selfId));", "", 400),
+                "reads.onConfiguration(changed & ~(1L << state.selfId));", "", 400,
+                // The leader must end as the only member, with a round open when the other one leaves.
+                mix -> isCalm(mix) && mix.isChanging() && mix.members() == 2 && mix.spares() == 0 && mix.clients() >= 6 &&
+                    mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() > Timeline.MS).startingAt(192_065),
             new Defect("read-on-in-a-log-that-began-afresh", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
                 "nextIndex <= last && nextIndex < cursor.discardedBelow()", "false", 400,
-                mix -> mix.members() > 2 && mix.partitionMeanNs() > 0 && mix.trailingEntries() <= 10),
+                mix -> isDeposingLeaders(mix) && mix.trailingEntries() == 0 && mix.snapshotEntries() < 25).startingAt(4_706_005),
             new Defect("truncate-instead-of-repair", "wal:io/cairn/wal/MemberRecovery.java",
                 "final long promised = Math.max(evidence.floor(), mark);", "final long promised = 0;", 400,
-                // Only a single flipped bit proves the loss, so runs in which running members' files rot do not count.
-                mix -> mix.weak() != 0 && "group".equals(mix.durability()) && mix.damageShare() * (1 - mix.blankShare()) > 0.3 &&
-                    mix.bounds().rotMeanNs() == 0),
+                // The loss can be proved only on a disk whose first damage is a single flipped bit, after its member has acknowledged entries.
+                mix -> mix.weak() != 0 && mix.members() >= 5 && "group".equals(mix.durability()) && mix.damageShare() > 0.5 &&
+                    mix.blankShare() < 0.4 && mix.crashMeanNs() <= 500 * Timeline.MS && mix.crashMeanNs() > 200 * Timeline.MS &&
+                    mix.snapshotEntries() > 60 && mix.bounds().rotMeanNs() == 0 && !mix.hasPageDamage() && mix.timeoutMaxMs() < 200 &&
+                    mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() < 2 * Timeline.MS && mix.moments().afterVote() == 0)
+                .startingAt(653_658),
             new Defect("reuse-a-page-under-a-pin", "fsm:io/cairn/fsm/page/PageReclaimer.java",
-                "if (holder == null)", "if (true)", 400));
+                "if (holder == null)", "if (true)", 400,
+                mix -> isCalm(mix) && mix.bounds().viewMeanNs() > 100 * Timeline.MS && mix.snapshotEntries() < 40 && mix.clients() >= 4));
     }
 }

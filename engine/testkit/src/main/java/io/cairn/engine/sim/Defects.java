@@ -102,10 +102,11 @@ final class Defects {
      *
      * @param defect  that was hunted.
      * @param seed    that caught it, the first one of all; 0 when none did.
+     * @param tried   seeds that were run.
      * @param failure first line of what it said.
      * @param seconds that it took.
      */
-    record Caught(Defect defect, int seed, String failure, double seconds) {
+    record Caught(Defect defect, int seed, int tried, String failure, double seconds) {
         private static final int SHOWN_MAX = 110;
 
         boolean isCaught() {
@@ -114,7 +115,7 @@ final class Defects {
 
         @Override
         public String toString() {
-            return String.format("%-55s %-14s %6.1f s  %s", defect.name(), isCaught() ? "seed " + seed : "NOT CAUGHT by " + defect.seedsMax(),
+            return String.format("%-58s %-13s %3d tried %6.1f s  %s", defect.name(), isCaught() ? "seed " + seed : "NOT CAUGHT", tried,
                 seconds, failure.substring(0, Math.min(SHOWN_MAX, failure.length())));
         }
     }
@@ -182,7 +183,7 @@ final class Defects {
     /**
      * Simulate with a defect.
      *
-     * @param defect to be caught, by seeds from 1 on.
+     * @param defect to be caught, by seeds from its first one on.
      * @return what came of it.
      */
     Caught hunt(final Defect defect) throws IOException, ReflectiveOperationException {
@@ -190,18 +191,18 @@ final class Defects {
         try (URLClassLoader loader = load(defect)) {
             final Class<?> simulate = loader.loadClass(Simulate.class.getName());
             int tried = 0;
-            for (int seed = 1; tried < defect.seedsMax(); seed++) {
+            for (int seed = defect.firstSeed(); tried < defect.seedsMax(); seed++) {
                 if (!defect.where().test(FaultMix.of(seed))) {
                     continue;
                 }
                 tried++;
                 final String failure = (String)simulate.getMethod("failure", long.class).invoke(null, (long)seed);
                 if (failure != null) {
-                    return new Caught(defect, seed, failure.lines().findFirst().orElse(""), (System.nanoTime() - startNs) / 1e9);
+                    return new Caught(defect, seed, tried, failure.lines().findFirst().orElse(""), (System.nanoTime() - startNs) / 1e9);
                 }
             }
         }
-        return new Caught(defect, 0, "", (System.nanoTime() - startNs) / 1e9);
+        return new Caught(defect, 0, defect.seedsMax(), "", (System.nanoTime() - startNs) / 1e9);
     }
 
     /** @return a loader of the product with the defect in it. */

@@ -1,6 +1,8 @@
 package io.cairn.engine.sim;
 
+import io.cairn.wal.WalInspector;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.layout.RecordDescriptor;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -73,8 +75,11 @@ final class DiskDamage {
         }
     }
 
-    /** One bit flips in a segment of the log that is in use, mostly where something was written. */
-    static void flipOneOfTheLog(final SimulatedStorageIo disk, final SplittableRandom random, final Coverage coverage) {
+    /**
+     * One bit flips in a segment of the log that is in use, mostly where something was written. In an intact log it is often in the header of the
+     * last record, where only the marks tell damage from a torn write.
+     */
+    static void flipOneOfTheLog(final SimulatedStorageIo disk, final boolean isIntact, final SplittableRandom random, final Coverage coverage) {
         final List<Path> files = disk.files().stream()
             .filter(path -> path.getFileName().toString().matches("\\d+-\\d+\\.wal") && disk.sizeOf(path) > 0).sorted().toList();
         if (!files.isEmpty()) {
@@ -84,11 +89,23 @@ final class DiskDamage {
                 at = random.nextInt(bound(disk, path, random));
             }
             if (random.nextBoolean()) {
-                at = Math.max(0, end(disk, path) - 1 - random.nextInt(TAIL));
+                final int distance = random.nextInt(TAIL);
+                at = isIntact && distance % 5 != 0 ?
+                    lastRecord(disk, path) + distance % RecordDescriptor.HEADER_LENGTH : Math.max(0, end(disk, path) - 1 - distance);
             }
             disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
             coverage.add(Coverage.Event.BIT_OF_THE_LOG_FLIPPED);
         }
+    }
+
+    /** @return its offset, or 0 in an empty segment. */
+    private static int lastRecord(final SimulatedStorageIo disk, final Path path) {
+        final int[] offset = new int[1];
+        new WalInspector(disk, path.getParent()).forEachRecord(path, record -> {
+            offset[0] = (int)record.offset();
+            return true;
+        });
+        return offset[0];
     }
 
     /** Behind the last byte that was written: what was acknowledged last is easily taken for torn. */

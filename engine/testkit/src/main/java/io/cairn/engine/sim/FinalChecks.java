@@ -15,12 +15,15 @@ import java.util.List;
  */
 final class FinalChecks {
     private static final long PROGRESS_MAX_NS = 30_000 * Timeline.MS;
+    private static final long EXTENSION_NS = 10_000 * Timeline.MS;
 
     private final SimulatedCluster.Shared shared;
     private final SimulatedCluster cluster;
     private final Timeline timeline;
     private final List<SimulatedMember> members;
     private final List<SimulatedClient> clients;
+    private long backlog = Long.MAX_VALUE;
+    private long extendedNs;
 
     FinalChecks(final SimulatedCluster.Shared shared, final SimulatedCluster cluster) {
         this.shared = shared;
@@ -54,10 +57,28 @@ final class FinalChecks {
 
     private boolean stepWithin(final long deadlineNs, final String otherwise) {
         cluster.step();
-        if (timeline.nowNs() >= deadlineNs && !cluster.invariants.isLeftToAPerson(cluster::isGoneForGood)) {
+        if (timeline.nowNs() < Math.max(deadlineNs, extendedNs)) {
+            return true;
+        }
+        if (cluster.invariants.isLeftToAPerson(cluster::isGoneForGood)) {
+            return false;
+        }
+        if (!extendWhileBacklogShrinks()) {
             throw new AssertionError("no progress after all was healed: " + otherwise + "; " + SimulatedMember.describe(members) + clients);
         }
-        return timeline.nowNs() < deadlineNs;
+        return true;
+    }
+
+    /**
+     * A member with a tiny cache and a slow Snapshotter waits for a snapshot after every few entries, so no fixed time suffices for what a flood of
+     * requests has left it to apply. It gets more time only while that backlog shrinks.
+     */
+    private boolean extendWhileBacklogShrinks() {
+        final long before = backlog;
+        backlog = members.stream().filter(member -> member.isUp() && cluster.mix.cachePagesOf(member.id()) > 0)
+            .mapToLong(member -> member.engine().committedIndex() - member.engine().appliedIndex()).sum();
+        extendedNs = timeline.nowNs() + EXTENSION_NS;
+        return backlog > 0 && backlog < before;
     }
 
     /** Entries that the member farthest behind lacks. */

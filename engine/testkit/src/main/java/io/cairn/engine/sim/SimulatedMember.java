@@ -280,9 +280,10 @@ final class SimulatedMember {
             coverage.add(Coverage.Event.DISK_LOST);
             replaceByBlank();
         } else {
+            final boolean isIntact = !isDamaged;
             isDamaged = true;
             if (random.nextInt(3) == 0) {
-                DiskDamage.flipOneOfTheLog(disk, random, coverage);
+                DiskDamage.flipOneOfTheLog(disk, isIntact, random, coverage);
                 isProvable &= ++bitsFlipped == 1;
             } else {
                 DiskDamage.befall(disk, random, coverage);
