@@ -23,7 +23,7 @@ final class HeldViews {
     private final LongSupplier clock;
     private final Coverage coverage;
     private final ReadView[] views;
-    /** Where a view reads from files: the engine that has them open. */
+    /** The engine that has the files of a view open. */
     private final StorageEngine[] engines;
     private final FaultMix mix;
     private final long[] digests;
@@ -67,7 +67,7 @@ final class HeldViews {
             view = EngineAccess.view(members.get(id).engine());
             digests[id] = StateDigest.of(view, true);
             views[id] = view;
-            engines[id] = mix.cachePagesOf(id) == 0 ? null : members.get(id).engine();
+            engines[id] = members.get(id).engine();
         } catch (final DamagedPageException ex) {
             CloseHelper.close(view);
             members.get(id).expect(ex);
@@ -80,8 +80,9 @@ final class HeldViews {
         final ReadView view = views[id];
         if (view != null) {
             views[id] = null;
+            final boolean isRunning = engines[id] == members.get(id).engine();
             try (view) {
-                final boolean isReadable = engines[id] == null || engines[id] == members.get(id).engine();
+                final boolean isReadable = isRunning || mix.cachePagesOf(id) == 0;
                 if (isReadable && StateDigest.of(view, true) != digests[id]) {
                     throw new AssertionError(
                         "a view of the state of member " + id + " as of entry " + view.index() + " has changed while it was held");
@@ -90,6 +91,12 @@ final class HeldViews {
                 members.get(id).expect(ex);
             } catch (final SimulatedCrash powerLost) {
                 // The member's disk is off, and the member dies at its next step.
+                return;
+            } catch (final IllegalStateException ex) {
+                // Even a cache that holds everything reads old page versions from their snapshot, and a dead process has no files.
+                if (isRunning || !String.valueOf(ex.getMessage()).endsWith("belongs to a process that died")) {
+                    throw ex;
+                }
                 return;
             }
             coverage.add(Coverage.Event.VIEW_HELD);
