@@ -106,12 +106,12 @@ final class ClusterReport {
     private static String transfers(final int id, final TransferCounts counts) {
         final StringBuilder text = new StringBuilder();
         if (counts.snapshotBytesSent() + counts.incrementBytesSent() > 0) {
-            text.append(String.format(Locale.ROOT, "member %d: has sent %,d full snapshots (%,d bytes) and %,d incremental (%,d bytes)%n", id,
+            text.append(String.format(Locale.ROOT, "member %d: has sent %,d whole snapshots (%,d bytes) and %,d increments (%,d bytes)%n", id,
                 counts.snapshotsSent(), counts.snapshotBytesSent(), counts.incrementsSent(), counts.incrementBytesSent()));
         }
         if (counts.snapshotsInstalled() + counts.incrementsInstalled() > 0) {
             text.append(String.format(
-                Locale.ROOT, "member %d: has received %,d full snapshots and %,d incremental%n", id, counts.snapshotsInstalled(),
+                Locale.ROOT, "member %d: was sent %,d whole snapshots and %,d increments%n", id, counts.snapshotsInstalled(),
                 counts.incrementsInstalled()));
         }
         return text.toString();
@@ -122,7 +122,7 @@ final class ClusterReport {
         final ClusterConfiguration configuration = view.configuration();
         if (configuration != null) {
             final Membership membership = configuration.membership();
-            text.append("cluster ").append(configuration.clusterId() == 0 ? "not bootstrapped" : Long.toHexString(configuration.clusterId()))
+            text.append("cluster ").append(configuration.clusterId() == 0 ? "not founded" : Long.toHexString(configuration.clusterId()))
                 .append(": ").append(membership).append('\n');
         }
         for (final ClusterConsole.Found member : view.members()) {

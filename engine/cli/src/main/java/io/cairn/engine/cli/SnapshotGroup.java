@@ -141,7 +141,7 @@ final class SnapshotGroup {
                 json.endArray().endObject();
             } else {
                 found.forEach(finding -> root.console().out().println(finding));
-                root.console().out().println(name + (found.isEmpty() ? " is intact" : " is damaged"));
+                root.console().out().println(name + (found.isEmpty() ? " is whole" : " is damaged"));
             }
         }
         json.endArray();

@@ -69,7 +69,7 @@ final class WalGroup {
             findings.forEach(root.console().out()::println);
             final String range = verification.recordCount() == 0 ? "" : ", index " + verification.firstIndex() + " to " + verification.lastIndex();
             root.console().out().printf("%d segments, %d records%s: %s%n", verification.segmentCount(), verification.recordCount(), range,
-                verification.isGood() ? "intact" : "damaged");
+                verification.isGood() ? "whole" : "damaged");
         }
         if (!verification.isGood()) {
             final String count = findings.size() + (findings.size() == 1 ? " finding in " : " findings in ");

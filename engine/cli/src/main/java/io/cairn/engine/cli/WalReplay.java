@@ -185,7 +185,7 @@ final class WalReplay {
         if (root.isJson()) {
             return;
         }
-        replay.findings().forEach(finding -> root.console().out().println("skipped      " + finding));
+        replay.findings().forEach(finding -> root.console().out().println("passed over  " + finding));
         root.console().out().println("machine      " + replay.machineName() + (options.machine == null ? "" : ", replayed by " + options.machine));
         root.console().out().println("start        " + (replay.start() == null ? "nothing" : "snapshot " + replay.start().name()) +
             ", log from entry " + replay.firstIndex());

@@ -47,7 +47,7 @@ final class BackupCommandTest {
             assertTrue(second.startsWith("{\"name\": \"0"), second);
             assertTrue(CliRun.success("backup", path("data"), "--to", path("backup"), "--keep", "2").out.endsWith(" copied=0\n"));
             final String name = first.split(" ")[1];
-            assertTrue(CliRun.success("snapshot", "verify", path("backup")).out.startsWith(name + " is intact\n"));
+            assertTrue(CliRun.success("snapshot", "verify", path("backup")).out.startsWith(name + " is whole\n"));
             assertTrue(CliRun.success("restore", path("backup"), "--to", path("before"), "--snapshot", name).out.startsWith("OK " + name));
         }
         final String newest = CliRun.success("restore", path("backup"), "--to", path("now"), "--profile", "small", "--json").out;
@@ -67,7 +67,7 @@ final class BackupCommandTest {
             CliRun.success("kv", "put", "city", "Turin", "--cluster", cluster);
             final String copied = CliRun.success("backup", "--cluster", cluster, "--to", path("backup")).out;
             assertTrue(copied.matches("OK \\S+ index=\\d+ taken=\\S+Z copied=\\d{3,}\n"), copied);
-            assertTrue(CliRun.success("snapshot", "verify", path("backup")).out.endsWith(" is intact\n"));
+            assertTrue(CliRun.success("snapshot", "verify", path("backup")).out.endsWith(" is whole\n"));
             assertTrue(CliRun.refusal(2, "backup", path("data"), "--cluster", cluster, "--to", path("backup")).contains("not both"));
         }
     }

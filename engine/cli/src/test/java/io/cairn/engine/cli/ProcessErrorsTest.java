@@ -179,7 +179,7 @@ class ProcessErrorsTest {
         shell("cairn kv get a --data-dir data --profile small >&-").assertOneLine(1, "standard output: Bad file descriptor");
         assertEquals(new Run(2, "", ""), shell("cairn bogus 2>&-"));
         assertEquals(new Run(0, "b\n", ""), shell("cairn kv get a --data-dir data --profile small <&- 2>&-"));
-        assertTrue(CliRun.success("wal", "verify", dir.resolve("data").toString()).out.endsWith(": intact\n"));
+        assertTrue(CliRun.success("wal", "verify", dir.resolve("data").toString()).out.endsWith(": whole\n"));
     }
 
     @Test
@@ -200,7 +200,7 @@ class ProcessErrorsTest {
         assertLine("large", "cairn: [^\\n]+: the disk has no room for a segment of \\d+ bytes; free some space, or choose [^\\n]+\\n");
         assertLine("load", "cairn: lines: line \\d+: the disk of the log is full; free space, [^\\n]+\\n");
         assertEquals("", read("full"), "what is there can be read");
-        assertTrue(read("whole").endsWith(": intact\n"), read("whole"));
+        assertTrue(read("whole").endsWith(": whole\n"), read("whole"));
         assertTrue(run.out().endsWith("acked 100000\n201\n"), run.out());
         assertEquals("", run.err());
     }
@@ -252,6 +252,6 @@ class ProcessErrorsTest {
         final String reading = "data: cannot be written to, and even reading takes its lock; change its permissions, or work on a copy of it";
         assertTrue(run.err().contains(reading), run.err());
         assertTrue(run.err().contains("mounted cannot be written to; change its permissions, or name another directory"), run.err());
-        assertTrue(run.out().matches("1\\n1\\n[^\\n]+: intact\\n0\\n"), run.out());
+        assertTrue(run.out().matches("1\\n1\\n[^\\n]+: whole\\n0\\n"), run.out());
     }
 }

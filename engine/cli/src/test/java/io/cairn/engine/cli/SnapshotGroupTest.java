@@ -111,8 +111,8 @@ class SnapshotGroupTest {
 
     @Test
     void shouldVerifyAllOrTheNamedOnes() {
-        assertEquals(full.name() + " is intact\n" + increment.name() + " is intact\n", CliRun.success("snapshot", "verify", dataDir.toString()).out);
-        assertEquals(full.name() + " is intact\n", CliRun.success("snapshot", "verify", dataDir.toString(), full.name()).out);
+        assertEquals(full.name() + " is whole\n" + increment.name() + " is whole\n", CliRun.success("snapshot", "verify", dataDir.toString()).out);
+        assertEquals(full.name() + " is whole\n", CliRun.success("snapshot", "verify", dataDir.toString(), full.name()).out);
         assertTrue(CliRun.success("--json", "snapshot", "verify", dataDir.toString()).out.endsWith("\"damaged\": 0}\n"));
     }
 
@@ -178,7 +178,7 @@ class SnapshotGroupTest {
         final String second = CliRun.success(driven).out;
         assertTrue(second.matches("\\{\"name\": \"[^\"]+\", \"index\": 4, \"term\": 3, [^\\n]+\\}\\n"), second);
         assertEquals(3, CliRun.success("snapshot", "list", place).out.lines().count());
-        assertTrue(CliRun.success("snapshot", "verify", place).out.lines().allMatch(line -> line.endsWith(" is intact")));
+        assertTrue(CliRun.success("snapshot", "verify", place).out.lines().allMatch(line -> line.endsWith(" is whole")));
         assertEquals("b\n", CliRun.success("kv", "get", "a", "--data-dir", place, "--profile", "small").out);
     }
 }

@@ -78,7 +78,7 @@ class WalGroupTest {
 
     @Test
     void shouldVerifyALogThatIsWhole() {
-        assertTrue(CliRun.success("wal", "verify", dataDir.toString()).out.matches("\\d+ segments, 2 records, index 1 to 2: intact\\n"));
+        assertTrue(CliRun.success("wal", "verify", dataDir.toString()).out.matches("\\d+ segments, 2 records, index 1 to 2: whole\\n"));
         assertTrue(CliRun.success("wal", "verify", "--json", dataDir.toString()).out.endsWith("\"whole\": true, \"findings\": []}\n"));
     }
 
