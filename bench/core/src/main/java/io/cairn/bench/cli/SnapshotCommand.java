@@ -3,6 +3,7 @@ package io.cairn.bench.cli;
 import io.cairn.bench.cli.LoadRunner.Measured;
 import io.cairn.bench.cli.LoadRunner.Phase;
 import io.cairn.bench.embedded.EmbeddedEngine;
+import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
@@ -85,8 +86,7 @@ final class SnapshotCommand implements Callable<Integer> {
         bench.session().open(mix, runner.data.chooser(), rate, warmUpNs);
         final SnapshotLoop snapshots = new SnapshotLoop(engine);
         runner.progress.say("first snapshot");
-        snapshots.run();
-        snapshots.await();
+        whileRunning(bench, snapshots, runner.data.chooser());
         snapshots.forget();
         final SnapshotLoop backups = new SnapshotLoop(engine, () -> engine.backup(directory.path().resolve(BACKUP)));
         final List<Phase> phases = new ArrayList<>(
@@ -126,18 +126,19 @@ final class SnapshotCommand implements Callable<Integer> {
     /** @param loop keeps running beside the load; null for nothing. */
     private Phase phase(final Bench bench, final String name, final SnapshotLoop loop) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
-        return new Phase(name, List.of(new Series("put", LoadOperation.PUT, "open", rate, Map.of(Result.VARIANT, name))), keys -> {
-            if (loop == null) {
-                return bench.session().open(mix, keys, rate, durationNs);
-            }
+        return new Phase(
+            name, List.of(new Series("put", LoadOperation.PUT, "open", rate, Map.of(Result.VARIANT, name))),
+            keys -> loop == null ? bench.session().open(mix, keys, rate, durationNs) : whileRunning(bench, loop, keys));
+    }
+
+    private PhaseOutcome whileRunning(final Bench bench, final SnapshotLoop loop, final KeyChooser keys) {
+        loop.run();
+        final PhaseOutcome outcome = bench.session().openWhile(OperationMix.only(LoadOperation.PUT), keys, rate, durationNs, () -> {
             loop.run();
-            final PhaseOutcome outcome = bench.session().openWhile(mix, keys, rate, durationNs, () -> {
-                loop.run();
-                return true;
-            });
-            loop.await();
-            return outcome;
+            return true;
         });
+        loop.await();
+        return outcome;
     }
 
     private String compareRestored(final Path directory, final long digest) {

@@ -82,8 +82,8 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
     private final NodeStorage storage;
     private final EngineFailure failure;
     private final boolean isIncremental;
-    /** Whoever chose a rate, or a profile that has one, prefers it to saving memory. */
-    private final boolean isDefaultRate;
+    /** Not where commits wait for the same disk, nor where the user or a profile chose a rate. */
+    private final boolean hurriesToSaveMemory;
     private final long transferBytesPerSecond;
     private final Wakeup applierWakeup;
     private final EpochClock epochClock;
@@ -163,7 +163,8 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         nanoClock = settings.nanoClock();
         policy = newPolicy(settings, storage);
         isIncremental = configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
-        isDefaultRate = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT;
+        hurriesToSaveMemory = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
+            configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
         transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
         outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
         isIncomplete = storage.needsSnapshot();
@@ -316,7 +317,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
     /** The rate limit and the pauses spare the log's disk, but must not let the log or the changed pages grow without bound. */
     private void keepUp() {
         final boolean isHurried = isClosing || (state == State.WRITING ?
-            policy.isDirty() || schedule.isLate(writer) || isDefaultRate && cache.hasTooManyCopies() :
+            policy.isDirty() || schedule.isLate(writer) || hurriesToSaveMemory && cache.hasTooManyCopies() :
             store.upkeep().isMerging() && cache.isUnderPressure());
         store.upkeep().hurry(isHurried);
         if (isHurried) {
