@@ -32,7 +32,7 @@ final class QuestionsTest {
         assertEquals(List.of("backoff", "yield", "busy-spin"), tried.get("idle.sequencer"));
         assertEquals(List.of("auto", "msync", "fdatasync"), tried.get("wal.force.method"), "auto is pwrite there");
         assertEquals(List.of("2", "8"), tried.get("wal.segments.ahead"));
-        assertEquals(List.of("false", "true"), tried.get("state.huge.pages"));
+        assertEquals(List.of("true", "false"), tried.get("state.huge.pages"));
     }
 
     @Test
