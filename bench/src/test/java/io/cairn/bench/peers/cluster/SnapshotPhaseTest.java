@@ -120,7 +120,8 @@ class SnapshotPhaseTest {
     @Test
     void shouldSayWhyAPutFailed() {
         final String message = assertThrows(IllegalStateException.class, () -> measure(new PausingMembers(0, KEYS))).getMessage();
-        assertTrue(message.matches("before the state had its size \\d+ puts failed, 0 were never answered; the last one: no room"), message);
+        assertTrue(
+            message.matches("before the state had its size: \\d+ operations failed, 0 were never answered; the last one: no room"), message);
     }
 
     @Test
