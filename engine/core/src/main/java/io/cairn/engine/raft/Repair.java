@@ -303,9 +303,12 @@ public final class Repair {
         return Outcome.TRUNCATE;
     }
 
-    /** The first damaged entry follows one that is whole, so the log can end there. */
+    /**
+     * The first damaged entry follows an intact one, so the log can end there. An answer may arrive after a truncation has removed the entry that it
+     * is about, and before {@link #pursue} has noticed.
+     */
     private boolean mayCut() {
-        return index > state.commitIndex && !follower.isTruncating();
+        return index > state.commitIndex && !follower.isTruncating() && state.log.faultyFrom(0) == index;
     }
 
     /**
@@ -373,7 +376,7 @@ public final class Repair {
         }
         source = NONE;
         asked = NONE;
-        if (isMismatch && isLeaders && state.log.faultyFrom(0) == index && mayCut()) {
+        if (isMismatch && isLeaders && mayCut()) {
             follower.cut(index);
             return Outcome.TRUNCATE;
         }
