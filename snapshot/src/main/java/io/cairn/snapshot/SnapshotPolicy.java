@@ -36,6 +36,8 @@ public final class SnapshotPolicy {
     }
 
     private static final long NS_PER_MS = 1_000_000L;
+    /** Writes are refused once changed pages fill the cache, so a disk that has room again must be noticed soon. */
+    private static final long DIRTY_BACK_OFF_MAX_NS = 4_000 * NS_PER_MS;
 
     private final long entries;
     private final long bytes;
@@ -50,7 +52,7 @@ public final class SnapshotPolicy {
     private long lastSnapshotBytes;
     private long lastTimeNs;
     private long backOffNs;
-    private long notBeforeNs;
+    private long failedNs;
     private boolean backingOff;
     private boolean inProgress;
     private boolean demanded;
@@ -177,7 +179,7 @@ public final class SnapshotPolicy {
         if (demanded) {
             return Trigger.ON_DEMAND;
         }
-        if (backingOff && nowNs - notBeforeNs < 0) {
+        if (backingOff && nowNs - failedNs < (dirty ? Math.min(backOffNs, DIRTY_BACK_OFF_MAX_NS) : backOffNs)) {
             return Trigger.NONE;
         }
 
@@ -234,7 +236,7 @@ public final class SnapshotPolicy {
         inProgress = false;
         failures++;
         backOffNs = backOffNs == 0 ? backOffMinNs : Math.min(backOffMaxNs, backOffNs > (backOffMaxNs >> 1) ? backOffMaxNs : backOffNs << 1);
-        notBeforeNs = nowNs + backOffNs;
+        failedNs = nowNs;
         backingOff = true;
     }
 

@@ -142,4 +142,19 @@ final class SnapshotPolicyTest {
             assertThrows(IllegalArgumentException.class, () -> new SnapshotPolicy(off().entries(-1), 0)).getMessage());
         assertThrows(IllegalArgumentException.class, () -> new SnapshotPolicy(off().backOffMinNs(2).backOffMaxNs(1), 0));
     }
+
+    @Test
+    void shouldRetryWithinSecondsWhileChangedPagesFillTheCache() {
+        final long secondNs = 1_000_000_000L;
+        final SnapshotPolicy failing = new SnapshotPolicy(new SnapshotPolicy.Settings().entries(1), 0);
+        for (int i = 0; i < 20; i++) {
+            failing.begun();
+            failing.failed(0);
+        }
+        assertEquals(SnapshotPolicy.Trigger.NONE, failing.evaluate(10, 0, 60 * secondNs));
+
+        failing.dirty(true);
+        assertEquals(SnapshotPolicy.Trigger.NONE, failing.evaluate(10, 0, 3 * secondNs));
+        assertEquals(SnapshotPolicy.Trigger.ENTRIES, failing.evaluate(10, 0, 4 * secondNs));
+    }
 }
