@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Backs up any member into one directory while faults go on, and restores every backup that reports success: it must include everything that was
@@ -110,12 +111,18 @@ final class BackupChecker {
         }
     }
 
-    /** After healing, a backup must succeed, whatever earlier ones left in the directory. @return the member that gave it. */
-    SimulatedMember takeAfterHealing(final List<SimulatedMember> core) {
+    /**
+     * After healing, a backup must succeed, whatever earlier ones left in the directory.
+     *
+     * @param current the cluster's members, which a pending membership change may still replace; empty while nobody leads.
+     * @return the member that gave it.
+     */
+    SimulatedMember takeAfterHealing(final Supplier<List<SimulatedMember>> current) {
         final long deadlineNs = host.simulatedNs() + HEALED_MAX_NS;
         while (host.simulatedNs() < deadlineNs) {
-            final SimulatedMember member = core.get(random.nextInt(core.size()));
-            if (isServing(member) && takeAndVerify(member, Math.min(deadlineNs, host.simulatedNs() + HEALED_MAX_NS / 4))) {
+            final List<SimulatedMember> core = current.get();
+            final SimulatedMember member = core.isEmpty() ? null : core.get(random.nextInt(core.size()));
+            if (member != null && isServing(member) && takeAndVerify(member, Math.min(deadlineNs, host.simulatedNs() + HEALED_MAX_NS / 4))) {
                 return member;
             }
             if (isDamaged && String.valueOf(lastFailure).contains("may belong to another history") && hasLostItsIdentity()) {
@@ -127,7 +134,7 @@ final class BackupChecker {
                 host.advance();
             }
         }
-        throw new AssertionError("no backup succeeds after healing: " + lastFailure, lastFailure);
+        throw new AssertionError("no backup succeeds after healing: " + lastFailure + "; " + SimulatedMember.describe(members), lastFailure);
     }
 
     /** Damage took {@code backup.info} and every manifest, so a backup must refuse the directory: it could be the only copy of another cluster. */

@@ -3,6 +3,7 @@ package io.cairn.engine.sim;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 
 /**
  * Runs the {@link FaultMix.Features} of one simulation: watchers, backups, an expiry burst and a restore. It has random numbers of its own, so a run
@@ -79,8 +80,9 @@ final class FeatureScenario {
         }
     }
 
-    /** The cluster has healed, clients are idle, and these members are at the same index. */
-    void verify(final List<SimulatedMember> core) {
+    /** The cluster has healed, clients are idle, and its current members are at the same index. */
+    void verify(final Supplier<List<SimulatedMember>> current) {
+        final List<SimulatedMember> core = current.get();
         if (features.isMixedWrites()) {
             acknowledged.check(Rows.of(core.get(0).engine()), Long.MAX_VALUE, "the final state");
         }
@@ -92,7 +94,7 @@ final class FeatureScenario {
             }
         }
         if (backups != null) {
-            final SimulatedMember source = backups.takeAfterHealing(core);
+            final SimulatedMember source = backups.takeAfterHealing(current);
             if (backupsOfLostCluster != null) {
                 backupsOfLostCluster.takeOfRestored(source, restoredIndex);
             }

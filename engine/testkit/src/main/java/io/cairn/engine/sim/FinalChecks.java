@@ -173,7 +173,7 @@ final class FinalChecks {
             }
         }
         shared.machine().verify(survivors.stream().map(SimulatedMember::id).toList());
-        shared.features().verify(survivors);
+        shared.features().verify(this::survivors);
     }
 
     /** Closes every member and checks that it leaks no page, file, mapping or lock. */
