@@ -65,8 +65,9 @@ final class Elections {
         return state.nowNs - deadlineNs >= 0;
     }
 
+    /** With an outdated configuration, the votes of removed members could elect a second leader. */
     boolean mayStand() {
-        return !state.promisePending && !state.isLeader() && state.knowsItsPromises() && state.isElectable();
+        return !state.promisePending && !state.isLeader() && state.knowsItsPromises() && state.isElectable() && state.log.isConfigurationKnown();
     }
 
     void onLeaderHeard() {

@@ -29,6 +29,11 @@ public interface RaftLog {
     /** @return index of that entry, 0 where it is in no log. */
     long configurationIndex();
 
+    /** @return false while a newer configuration may have been lost with a damaged snapshot. */
+    default boolean isConfigurationKnown() {
+        return true;
+    }
+
     /** An entry that can be read. */
     int INTACT = 0;
     /** An entry that was promised and whose record is damaged. */

@@ -33,6 +33,7 @@ public final class Configurations {
     private ClusterConfiguration current;
     private long index;
     private long clusterId;
+    private boolean hasGap;
 
     /**
      * @param log           opened.
@@ -75,8 +76,37 @@ public final class Configurations {
     void installed(final long entryIndex, final ClusterConfiguration configuration) {
         ofSnapshot = configuration;
         snapshotIndex = entryIndex;
+        hasGap = false;
         known.clear();
         truncatedTo(log.lastIndex());
+    }
+
+    /** Entries between the snapshot and the log are missing. Any of them may have changed the members. */
+    void onGap() {
+        hasGap = true;
+    }
+
+    /** @return false while the newest configuration may be in the gap before the log. */
+    boolean isKnown() {
+        return !hasGap || index > snapshotIndex;
+    }
+
+    /**
+     * A snapshot of entries that were already known to be committed has replaced the state.
+     *
+     * @return true if the current configuration is now the snapshot's.
+     */
+    boolean closeGap(final long entryIndex, final ClusterConfiguration configuration) {
+        if (!isKnown()) {
+            installed(entryIndex, configuration);
+            return true;
+        }
+        if (hasGap) {
+            hasGap = false;
+            ofSnapshot = configuration;
+            snapshotIndex = entryIndex;
+        }
+        return false;
     }
 
     /** The cluster was founded with this; nothing in the log says anything else yet. */

@@ -64,6 +64,11 @@ final class LogTerms implements RaftLog {
     }
 
     @Override
+    public boolean isConfigurationKnown() {
+        return configurations.isKnown();
+    }
+
+    @Override
     public long termAt(final long index) {
         return index == 0 ? 0 : log.termAt(index);
     }

@@ -34,6 +34,9 @@ public final class MemberCore {
         final ClusterConfiguration stored = ofSnapshot == null ? settings.initial() : ofSnapshot;
         ofState = settings.transport() == null ? ofSingleNode(stored) : stored;
         configurations = new Configurations(log, ofState, ofSnapshot == null ? 0 : storage.appliedIndex());
+        if (storage.needsSnapshot()) {
+            configurations.onGap();
+        }
         if (isTakenUp(configurations.current().membership())) {
             configurations.belongTo(settings.initial().clusterId());
         }

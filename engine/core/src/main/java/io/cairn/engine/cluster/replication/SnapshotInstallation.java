@@ -116,6 +116,10 @@ public final class SnapshotInstallation {
     private int continueLog(final NodeState next) {
         if (!logBusy) {
             unapplied.refuse(handover.appliedBefore() + 1, next.index());
+            if (configurations.closeGap(next.index(), ConfigurationCodec.decode(next.manifest().configuration()))) {
+                core.log().onConfigurationAppended();
+                replicator.onInstalled();
+            }
             return finish(next);
         }
         if (resetRequested) {

@@ -279,12 +279,12 @@ final class Transfers implements TransferOutlet {
         send(request, none, 0, 0);
     }
 
-    /** Nobody knows that something is missing here: the leader is asked, or one after the other. */
+    /** Asks the leader, even one that a lost configuration added; without a leader, one member after the other. */
     private int request() {
         requestedNs = nowNs;
         final long others = mailbox.others();
         int peer = mailbox.leaderId();
-        if (peer < 0 || (others & 1L << peer) == 0) {
+        if (peer < 0 || peer == settings.selfId()) {
             if (others == 0) {
                 return 0;
             }
