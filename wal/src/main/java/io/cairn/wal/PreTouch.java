@@ -1,0 +1,75 @@
+package io.cairn.wal;
+
+import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.UnsafeApi;
+
+/** Faults in the log's pages before the appender, or a cursor far behind it, reaches them. Owner: the {@link SegmentAllocator}. */
+final class PreTouch {
+    /** Under memory pressure a segment is evicted before it is used. Its pages are then read in runs of this length instead of one per fault. */
+    private static final int PREFETCH_LENGTH = 1 << 20;
+
+    private final WalContext context;
+    private final CursorRegistry cursors;
+    private final boolean isEnabled;
+    private LogAppender appender;
+    private Segment touched;
+    private int touchedUntil;
+    private int prefetchedUntil;
+
+    PreTouch(final WalContext context, final CursorRegistry cursors) {
+        this.context = context;
+        this.cursors = cursors;
+        isEnabled = context.preTouchPages() > 0 && context.forceMethod() == ForceMethod.MSYNC_RANGE;
+    }
+
+    void follow(final LogAppender logAppender) {
+        appender = logAppender;
+    }
+
+    /** Whether pages are touched for the appender. Cursors are always served. */
+    boolean isEnabled() {
+        return isEnabled;
+    }
+
+    /** @return the segment that is being appended to, or null. */
+    Segment tail() {
+        return appender == null ? null : appender.touchSegment();
+    }
+
+    int doWork() {
+        return (isEnabled ? touchTail() : 0) + cursors.touchAhead();
+    }
+
+    /**
+     * Makes the pages ahead of the appender writable before it gets there: adding zero atomically changes nothing beside a concurrent store.
+     */
+    private int touchTail() {
+        final Segment segment = tail();
+        if (segment == null || segment.isRetired()) {
+            return 0;
+        }
+        final int page = segment.publishedEnd() & -SegmentDescriptor.PAGE_LENGTH;
+        if (segment != touched) {
+            touched = segment;
+            touchedUntil = page;
+            prefetchedUntil = page;
+        }
+        final int from = Math.max(touchedUntil, page);
+        final int until = Math.min(segment.limit(), page + context.preTouchPages() * SegmentDescriptor.PAGE_LENGTH);
+        if (from >= until) {
+            return 0;
+        }
+        for (; prefetchedUntil < until + PREFETCH_LENGTH; prefetchedUntil += PREFETCH_LENGTH) {
+            segment.region().prefetch(prefetchedUntil, PREFETCH_LENGTH);
+        }
+        touchPages(segment.address(), from, until);
+        touchedUntil = until;
+        return 1;
+    }
+
+    static void touchPages(final long address, final int from, final int until) {
+        for (int at = from & -SegmentDescriptor.PAGE_LENGTH; at < until; at += SegmentDescriptor.PAGE_LENGTH) {
+            UnsafeApi.getAndAddInt(null, address + at, 0);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.cairn.wal;
+
+import io.cairn.wal.io.IoBudget;
+
+import java.util.Queue;
+import java.util.concurrent.locks.LockSupport;
+
+/** Spreads the preparation of a segment over time, unless the appender is about to need it. Owner: the {@link SegmentAllocator}. */
+final class PreparationPace {
+    static final int SLICE_LENGTH = IoBudget.SLICE_BYTES_MIN;
+    private static final int REST_SHARE = 3;
+    private static final long REST_MAX_NS = 5_000_000L;
+    private static final long REST_AHEAD_NS = 20_000_000L;
+
+    private final boolean isGentle;
+    private final IoBudget budget;
+    private final PreTouch preTouch;
+    private final Queue<Segment> ready;
+    private long sliceStartNs;
+    private long unsyncedBytes;
+    private long preparedBytes;
+    private volatile boolean isHurried;
+
+    PreparationPace(final boolean isGentle, final IoBudget budget, final PreTouch preTouch, final Queue<Segment> ready) {
+        this.isGentle = isGentle;
+        this.budget = budget;
+        this.preTouch = preTouch;
+        this.ready = ready;
+    }
+
+    /** No more pauses. Any thread. */
+    void hurry() {
+        isHurried = true;
+    }
+
+    void beginSegment() {
+        sliceStartNs = System.nanoTime();
+        preparedBytes = 0;
+    }
+
+    /** Counts a slice that was written. @return true if the slices so far should be fsynced now. */
+    boolean endSlice(final boolean isKeptClean) {
+        unsyncedBytes += SLICE_LENGTH;
+        preparedBytes += SLICE_LENGTH;
+        final boolean isSyncDue = isKeptClean && unsyncedBytes + SLICE_LENGTH > budget.sliceBytes() && !isUrgent();
+        if (isSyncDue) {
+            unsyncedBytes = 0;
+        }
+        return isSyncDue;
+    }
+
+    /**
+     * Between two slices of a segment that nobody waits for yet: three times as long as the slice took, so that whoever shares the core is kept
+     * waiting for a slice and not for a segment. Members that share a machine and a log's pace prepare theirs at the same moment. Longer where
+     * the {@link IoBudget} asks for it, and longer still while commits wait for the log and this work is ahead of the appender: spread over the time
+     * that a segment lasts, it causes no burst of load.
+     */
+    void rest() {
+        if (!isGentle || isUrgent()) {
+            return;
+        }
+        preTouch.doWork();
+        final long nowNs = System.nanoTime();
+        final long pauseNs = budget.charge(sliceStartNs, nowNs);
+        final long restNs = pauseNs > 0 && isAhead() ? REST_AHEAD_NS : Math.min(REST_MAX_NS, REST_SHARE * (nowNs - sliceStartNs));
+        LockSupport.parkNanos(Math.max(pauseNs, restNs));
+        sliceStartNs = System.nanoTime();
+    }
+
+    /** Another segment is ready, and more of this one is prepared than the appender has filled of its own. */
+    private boolean isAhead() {
+        final Segment tail = preTouch.tail();
+        return !ready.isEmpty() && tail != null && preparedBytes > tail.publishedEnd();
+    }
+
+    /** The log is closing; or nothing is prepared, and the appender has no segment or is in the second half of the one it has. */
+    private boolean isUrgent() {
+        if (isHurried || !ready.isEmpty()) {
+            return isHurried;
+        }
+        final Segment segment = preTouch.tail();
+        return segment == null || segment.isRetired() || segment.publishedEnd() > segment.limit() / 2;
+    }
+}

@@ -1,0 +1,244 @@
+package io.cairn.wal;
+
+import io.cairn.wal.io.Advice;
+import io.cairn.wal.io.IoBudget;
+import io.cairn.wal.io.MappedRegion;
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
+
+import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
+
+/**
+ * Makes an empty segment from a new or an old file. Each method returns null if it got none. Owner: the {@link SegmentAllocator}.
+ * <p>
+ * A fresh segment is allocated (a full disk shows there and not as a SIGBUS), mapped with {@link Advice#RANDOM}, and each page is made dirty through
+ * the mapping: that turns the blocks into written ones and fills the page cache with single pages. Large writes would leave large folios, and
+ * forcing 64 bytes would then write back a whole folio. Then: let go of the mapped pages (forcing a mapped dirty page interrupts every core that
+ * runs a thread of this process, page by page, and costs each of them some microseconds; {@link Advice#DONT_NEED} does that for all at once and
+ * loses nothing of a file), force, rename, force the directory.
+ * <p>
+ * A recycled segment gets a new id and zeros through the mapping that need no force: its blocks are written already, and where a crash brings old
+ * bytes back, their checksums carry the old id and never verify; recovery zeroes what stands behind the end of the log.
+ * <p>
+ * Either way every page of a prepared segment is dirty, where the appender stores through the mapping: a store to a clean page would fault, a page
+ * that is dirty already costs nothing. Write-back makes pages clean again after a while, hence the touching ahead of the appender.
+ * <p>
+ * Not so where commits wait for fsyncs: each would wait for the dirty segment to be written. There it is synced slice by slice within the
+ * {@link IoBudget}, unless the appender is about to need it, and stays clean until it is touched.
+ * <p>
+ * A member whose log is filling fast leaves the rest of a fresh segment allocated but unwritten, which reads as zeros too. Each of its fsyncs covers
+ * many records then, so writing the file system's metadata with them costs less than writing every segment twice.
+ */
+final class SegmentFactory {
+    /** A log that grows by 4 MB a second is filling fast. */
+    private static final long FAST_NS_PER_BYTE = 250;
+
+    private final WalContext context;
+    private final StorageIo storageIo;
+    private final Path dir;
+    private final long clusterId;
+    private final LogMetadata metadata;
+    private final LogHealth health;
+    private final PreparationPace pace;
+    private final PreTouch preTouch;
+    private final Runnable onDiskFull;
+    private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
+    private final boolean isKeptClean;
+    private final boolean isZeroingOptional;
+
+    SegmentFactory(
+        final WalContext context,
+        final long clusterId,
+        final LogMetadata metadata,
+        final LogHealth health,
+        final PreparationPace pace,
+        final PreTouch preTouch,
+        final Runnable onDiskFull) {
+        this.context = context;
+        this.clusterId = clusterId;
+        this.metadata = metadata;
+        this.health = health;
+        this.pace = pace;
+        this.preTouch = preTouch;
+        this.onDiskFull = onDiskFull;
+        storageIo = context.storageIo();
+        dir = context.dir();
+        isKeptClean = context.isPreparingGently() && !context.acknowledgesUnforced();
+        isZeroingOptional = isKeptClean && !context.singleMember() && context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
+    }
+
+    Segment create() {
+        final long id = metadata.takeSegmentId();
+        final Path temporary = dir.resolve(SegmentNames.temporary(id));
+        StorageFile file = null;
+        MappedRegion region = null;
+        try {
+            file = storageIo.open(temporary, OpenMode.CREATE_NEW);
+            file.allocate(context.segmentBytes());
+            region = file.map(0, context.segmentBytes(), true);
+            region.advise(Advice.RANDOM);
+            if (!preTouch.isEnabled() || !context.acknowledgesUnforced()) {
+                // Written blocks make each fsync cheaper. Where no commit waits for one, that is not worth writing the segment twice.
+                dirty(file, region);
+            }
+            final Segment segment = new Segment(file, region, temporary, id);
+            segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
+            region.advise(Advice.DONT_NEED);
+            file.force();
+            if (preTouch.isEnabled() && !isKeptClean) {
+                dirty(file, region);
+            }
+            return publish(segment) ? segment : null;
+        } catch (final StorageException failure) {
+            abandon(region, file, temporary);
+            return refused(failure, "no segment could be prepared");
+        }
+    }
+
+    private void dirty(final StorageFile file, final MappedRegion region) {
+        final Segment tail = isZeroingOptional ? preTouch.tail() : null;
+        final int startEnd = tail == null ? 0 : tail.publishedEnd();
+        final long startNs = System.nanoTime();
+        for (int at = 0; at < context.segmentBytes() && !isFillingFast(tail, startEnd, startNs); at += SLICE_LENGTH) {
+            final int until = Math.min(context.segmentBytes(), at + SLICE_LENGTH);
+            if (!region.populate(at, until - at)) {
+                PreTouch.touchPages(region.buffer().addressOffset(), at, until);
+            }
+            endSlice(file, region);
+        }
+    }
+
+    private static boolean isFillingFast(final Segment tail, final int startEnd, final long startNs) {
+        return tail != null && tail.publishedEnd() - startEnd > SLICE_LENGTH + (System.nanoTime() - startNs) / FAST_NS_PER_BYTE;
+    }
+
+    private void endSlice(final StorageFile file, final MappedRegion region) {
+        if (pace.endSlice(isKeptClean)) {
+            region.advise(Advice.DONT_NEED);
+            file.force();
+        }
+        pace.rest();
+    }
+
+    /**
+     * A full disk is remembered until it is seen to have room again, and appends go on as long as segments are left; anything else is an error.
+     */
+    private Segment refused(final StorageException failure, final String what) {
+        if (failure.kind() == StorageException.Kind.NO_SPACE) {
+            onDiskFull.run();
+            return null;
+        }
+        health.fail();
+        throw new WalException(WalException.Kind.IO, failure.getMessage() + "; " + what + ", open the log again", failure);
+    }
+
+    private void abandon(final MappedRegion region, final StorageFile file, final Path path) {
+        if (region != null) {
+            region.close();
+        }
+        if (file != null) {
+            file.close();
+            try {
+                if (storageIo.exists(path)) {
+                    storageIo.delete(path);
+                }
+            } catch (final StorageException ignore) {
+                // The first failure is the one to report; opening the log again removes the file.
+            }
+        }
+    }
+
+    /**
+     * Gives an old segment a new life. A crash on the way leaves a file whose index range is released, or one that is named as a spare: both are
+     * recycled again.
+     *
+     * @param isOld true when its pages may have to come from the disk.
+     */
+    Segment recycle(final StorageFile file, final MappedRegion region, final Path path, final boolean isOld) {
+        Segment recycled = null;
+        try {
+            if (isOld && !isReadable(file)) {
+                storageIo.delete(path);
+                return null;
+            }
+            final long id = metadata.takeSegmentId();
+            final Path temporary = dir.resolve(SegmentNames.temporary(id));
+            storageIo.rename(path, temporary);
+            for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
+                region.prefetch(at, 2 * SLICE_LENGTH);
+                region.buffer().setMemory(at, Math.min(SLICE_LENGTH, context.segmentBytes() - at), (byte)0);
+                endSlice(file, region);
+            }
+            final Segment segment = new Segment(file, region, temporary, id);
+            segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
+            if (context.forceMethod() != ForceMethod.MSYNC_RANGE) {
+                // The first fdatasync would write all these zeros in the way of a commit.
+                file.force();
+            }
+            final Path spare = dir.resolve(SegmentNames.spare(id));
+            storageIo.rename(temporary, spare);
+            segment.path(spare);
+            recycled = segment;
+            return segment;
+        } catch (final StorageException failure) {
+            return refused(failure, "a segment could not be recycled");
+        } finally {
+            if (recycled == null) {
+                // The file stays, and opening the log again sets it aside; it is not tried again before, for a force may have failed.
+                region.close();
+                file.close();
+            }
+        }
+    }
+
+    /** Where a sector cannot be read, a store into its page ends the process: such a file gets no new life. */
+    private boolean isReadable(final StorageFile file) {
+        bytes.open(file, context.segmentBytes());
+        boolean isReadable = true;
+        for (int at = 0; isReadable && at < context.segmentBytes(); at += SLICE_LENGTH) {
+            isReadable = bytes.isReadable(at, Math.min(SLICE_LENGTH, context.segmentBytes() - at));
+            pace.rest();
+        }
+        bytes.release();
+        return isReadable;
+    }
+
+    Segment reopen(final Path path) {
+        StorageFile file = null;
+        MappedRegion region = null;
+        try {
+            file = storageIo.open(path, OpenMode.READ_WRITE);
+            region = file.map(0, context.segmentBytes(), true);
+            region.advise(Advice.RANDOM);
+        } catch (final StorageException failure) {
+            abandon(region, file, path);
+            return refused(failure, "a segment could not be recycled");
+        }
+        return recycle(file, region, path, true);
+    }
+
+    private boolean publish(final Segment segment) {
+        final Path spare = dir.resolve(SegmentNames.spare(segment.id()));
+        try {
+            storageIo.rename(segment.path(), spare);
+            segment.path(spare);
+        } catch (final StorageException failure) {
+            abandon(segment.region(), segment.file(), segment.path());
+            refused(failure, "no segment could be prepared");
+            return false;
+        }
+        try {
+            storageIo.forceDirectory(dir);
+            return true;
+        } catch (final StorageException failure) {
+            // Whatever the reason: the directory's entries may be lost and are called durable, the log's own among them.
+            health.fail();
+            segment.close();
+            throw new WalException(WalException.Kind.IO, failure.getMessage() + "; no segment could be prepared, open the log again", failure);
+        }
+    }
+}
