@@ -1,9 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.CompactionStatus;
-import io.cairn.engine.cluster.transfer.IncrementHeader;
-import io.cairn.engine.cluster.transfer.SnapshotReceiver;
-import io.cairn.engine.cluster.transfer.TransferMessage;
 import io.cairn.engine.cluster.transfer.TransferSettings;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
@@ -17,11 +14,9 @@ import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.BackgroundPark;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
-import io.cairn.engine.pipeline.link.InstallHandover;
 import io.cairn.engine.pipeline.link.OutcomeWriter;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.Position;
 import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
@@ -33,7 +28,6 @@ import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.StorageFile;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.EpochClock;
@@ -55,14 +49,11 @@ import java.util.function.LongSupplier;
  * never leaves a snapshot ahead of its log; it becomes visible by one rename; and the log is compacted only afterwards, up to the index
  * that the store no longer needs. A crash between the two leaves more log than needed, which the next start compacts.
  *
- * <p>A snapshot of another member is restored beside the state in use while that goes on, and then handed to the Sequencer and the Applier
- * ({@link InstallHandover}). One that cannot be restored changes nothing; the crash argument is {@code InstallIntent}'s.
- *
  * <p>A failed snapshot does not stop the node: the log is kept, the error is counted, the policy backs off and tries again.
  */
-public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
+public final class SnapshotterAgent implements Agent {
     private enum State {
-        IDLE, CAPTURING, FORCING, WRITING, ASSEMBLING, INSTALLING, REBUILDING
+        IDLE, CAPTURING, FORCING, WRITING, REBUILDING
     }
 
     private static final long TIDY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -84,7 +75,6 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
     private final boolean isIncremental;
     /** Not where commits wait for the same disk, nor where the user or a profile chose a rate. */
     private final boolean hurriesToSaveMemory;
-    private final long transferBytesPerSecond;
     private final Wakeup applierWakeup;
     private final EpochClock epochClock;
     private final NanoClock nanoClock;
@@ -99,14 +89,13 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
     private final BudgetPause pause;
     private final BackgroundPark park;
     private final Wakeup wakeup = new Wakeup(true);
-    private final PipelineCounts counts;
     private final Queue<CompletableFuture<SnapshotManifest>> demands = new ConcurrentLinkedQueue<>();
     private final List<CompletableFuture<SnapshotManifest>> waiting = new ArrayList<>();
 
     /** Null where this member is the only one. */
     private final Transfers transfers;
     private final TransferMailbox transferMailbox = new TransferMailbox();
-    private final InstallHandover installs;
+    private final ReceivedSnapshots received;
     /** Null where everything is read at once. */
     private final InstallPace pace;
 
@@ -115,10 +104,6 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
 
     private State state = State.IDLE;
     private SnapshotWriter writer;
-    private IncrementAssembly assembly;
-    /** Who asked last what an increment could be built on. */
-    private long baseAskedBy;
-    private boolean isInstallingIncrement;
     private boolean hasTransferred;
     private long begunNs;
     private long nextTidyNs;
@@ -152,9 +137,8 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         syncerRequests = syncer;
         handover = applier.snapshot();
         incrementHandover = applier.increment();
-        installs = applier.install();
         applierWakeup = applier.wakeup();
-        counts = reports.counts();
+        final PipelineCounts counts = reports.counts();
         statistics = reports.statistics();
         failure = reports.failure();
         store = storage.snapshots();
@@ -165,20 +149,21 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         isIncremental = configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
         hurriesToSaveMemory = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
-        transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
+        final long transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
         outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
         isIncomplete = storage.needsSnapshot();
         nextTidyNs = nanoClock.nanoTime();
         scrubber = new Scrubber(
             log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null, nanoClock.nanoTime());
         sleepWatch = nanoClock instanceof SystemNanoClock ? new SleepWatch(SleepWatch.UPTIME, counts.sleptNs) : null;
+        schedule = new SnapshotSchedule(configuration, policy, storage, positions, counts, nanoClock.nanoTime());
+        received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
-            positions, reports, this, this::incrementBase);
+            positions, reports, received, received::incrementBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
         relief = new FullDiskCompaction(log, store, policy, syncerRequests, logNeededFrom);
         release = new LogRelease(configuration, log, store, syncerRequests, logNeededFrom);
-        schedule = new SnapshotSchedule(configuration, policy, storage, positions, counts, nanoClock.nanoTime());
         cache = new CacheUpkeep(storage, policy, positions, syncer, applier, statistics);
         compaction = new Compaction(storage, policy, release);
         pace = transfers == null || !settings.backgroundThreads() || transferBytesPerSecond == 0 ? null :
@@ -280,7 +265,8 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
 
     /** @return how long this agent's thread may park after a cycle without work. */
     public long parkNs() {
-        final boolean isBusy = state != State.IDLE || isIncomplete || hasTransferred || transfers != null && transfers.isActive() ||
+        final boolean isBusy = state != State.IDLE || received.isActive() || isIncomplete || hasTransferred ||
+            transfers != null && transfers.isActive() ||
             storage.snapshotRemoval().isFreeing() || store.upkeep().isMerging() || compaction.isRunning();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy);
@@ -304,13 +290,11 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         cache.tick(nowNs);
         keepUp();
         return work + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
-            case IDLE -> cache.beginRebuild() ? rebuild(nowNs) : decide(nowNs);
+            case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild() ? rebuild(nowNs) : decide(nowNs);
             case REBUILDING -> rebuild(nowNs);
             case CAPTURING -> awaitCapture();
             case FORCING -> awaitDurable();
             case WRITING -> pause.isOver(nowNs) ? pause.charge(nowNs, write(nowNs)) : 0;
-            case ASSEMBLING -> pause.isOver(nowNs) ? pause.charge(nowNs, assemble(nowNs)) : 0;
-            case INSTALLING -> awaitInstallation(nowNs);
         };
     }
 
@@ -327,133 +311,6 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         if (isClosing) {
             store.upkeep().cancelMerge();
         }
-    }
-
-    /**
-     * What an increment could be built on: the newest snapshot here. One is written first, once for each time that somebody asks, where the state
-     * has come further, so that no more than what is missing is sent.
-     */
-    private long incrementBase(final TransferMessage question) {
-        if (state != State.IDLE) {
-            return -1;
-        }
-        if (positions.stateIndex() == store.newestIndex() || baseAskedBy == question.transferId) {
-            return store.newestIndex();
-        }
-        baseAskedBy = question.transferId;
-        policy.demand();
-        return -1;
-    }
-
-    @Override
-    public long stateIndex() {
-        return positions.stateIndex();
-    }
-
-    @Override
-    public long term() {
-        return transferMailbox.term();
-    }
-
-    @Override
-    public boolean mayPublish() {
-        return state == State.IDLE;
-    }
-
-    @Override
-    public void beforePublish(final SnapshotManifest manifest) {
-        outcomes.sync();
-        storage.intendInstallation(manifest.index(), manifest.term());
-    }
-
-    @Override
-    public void onReceived(final SnapshotManifest manifest) {
-        scrubber.restart();
-        try {
-            installs.offer(storage.restore(manifest));
-            state = State.INSTALLING;
-        } catch (final RuntimeException ex) {
-            // The intent stays: what was published may be whole, or what it is built on, and the next start finds it.
-            transfers.receiver().onInstallFailed(
-                new SnapshotException("the snapshot " + manifest.name() + " cannot be installed: " + ex.getMessage(), ex));
-        }
-    }
-
-    @Override
-    public void onIncrement(final IncrementHeader header, final StorageFile file) {
-        scrubber.restart();
-        outcomes.sync();
-        isInstallingIncrement = true;
-        try {
-            assembly = new IncrementAssembly(storage, epochClock, transferBytesPerSecond, isIncremental, header, file);
-            state = State.ASSEMBLING;
-        } catch (final RuntimeException ex) {
-            incrementFailed(ex);
-        }
-    }
-
-    private int assemble(final long nowNs) {
-        try {
-            final int work = assembly.doWork(nowNs);
-            if (assembly.state() != null) {
-                installs.offer(assembly.state());
-                assembly = null;
-                state = State.INSTALLING;
-            }
-            return work;
-        } catch (final RuntimeException ex) {
-            incrementFailed(ex);
-            return 1;
-        }
-    }
-
-    /** The state in use and what is on disk are as they were. */
-    private void incrementFailed(final RuntimeException cause) {
-        if (assembly != null) {
-            assembly.close();
-            assembly = null;
-        }
-        isInstallingIncrement = false;
-        state = State.IDLE;
-        // The intent stays, here as well: it may be of a chain that broke off before.
-        transfers.receiver().onInstallFailed(new SnapshotException("an incremental snapshot cannot be installed: " + cause.getMessage(), cause));
-    }
-
-    @Override
-    public void onFailed(final RuntimeException cause) {
-        statistics.onSnapshotFailure(cause);
-    }
-
-    private int awaitInstallation(final long nowNs) {
-        final long progress = installs.state();
-        if (progress != InstallHandover.INSTALLED && progress != InstallHandover.DECLINED) {
-            return 0;
-        }
-        final NodeState next = installs.next();
-        if (WriteAheadLog.index(log.durablePosition()) < next.index()) {
-            // The log holds what the snapshot includes, but would not after a power loss: until it does, a start must know about the installation.
-            syncerRequests.requestForce(next.index());
-            return 0;
-        }
-        if (progress == InstallHandover.INSTALLED) {
-            installs.previous().close();
-            store.onStateReplaced(next.manifest());
-            policy.restored(next.index(), positions.appliedBytes.get(), store.chainBytes(next.manifest()), nowNs);
-            schedule.onInstalled();
-            final Position installed = isInstallingIncrement ? counts.incrementsInstalled : counts.snapshotsInstalled;
-            installed.set(installed.getPlain() + 1);
-            statistics.onSnapshotInstalled(next.index());
-            isIncomplete = false;
-        } else {
-            next.close();
-        }
-        installs.done();
-        isInstallingIncrement = false;
-        state = State.IDLE;
-        storage.installationDone();
-        transfers.receiver().onInstalled();
-        release.request();
-        return 1;
     }
 
     private int rebuild(final long nowNs) {
@@ -632,10 +489,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         scrubber.close();
         outcomes.close();
         CloseHelper.close(sleepWatch);
-        if (assembly != null) {
-            assembly.close();
-            assembly = null;
-        }
+        received.dropAssembly();
         if (transfers != null) {
             transfers.close();
         }
@@ -654,13 +508,7 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
         cache.abandon();
         IncrementPreparer.release(handover);
         IncrementPreparer.release(incrementHandover);
-        final long progress = installs.state();
-        if (progress == InstallHandover.SWAPPED || progress == InstallHandover.INSTALLED) {
-            installs.previous().close();
-        } else if (progress != InstallHandover.IDLE) {
-            installs.next().close();
-        }
-        installs.done();
+        received.abandon();
     }
 
     /** An agent that fails ends all others, this one too: whoever waits is to hear of that, and not of a close that nobody asked for. */
@@ -682,5 +530,50 @@ public final class SnapshotterAgent implements Agent, SnapshotReceiver.Host {
     @Override
     public String roleName() {
         return "cairn-snapshotter";
+    }
+
+    private final class InstallOwner implements ReceivedSnapshots.Owner {
+        @Override
+        public boolean isIdle() {
+            return state == State.IDLE;
+        }
+
+        @Override
+        public long term() {
+            return transferMailbox.term();
+        }
+
+        @Override
+        public void demandSnapshot() {
+            policy.demand();
+        }
+
+        @Override
+        public void syncOutcomes() {
+            outcomes.sync();
+        }
+
+        @Override
+        public void onArrived() {
+            scrubber.restart();
+        }
+
+        @Override
+        public void onStateReplaced(final NodeState next, final long nowNs) {
+            policy.restored(next.index(), positions.appliedBytes.get(), store.chainBytes(next.manifest()), nowNs);
+            schedule.onInstalled();
+            isIncomplete = false;
+        }
+
+        @Override
+        public void onInstalled() {
+            transfers.receiver().onInstalled();
+            release.request();
+        }
+
+        @Override
+        public void onInstallFailed(final SnapshotException cause) {
+            transfers.receiver().onInstallFailed(cause);
+        }
     }
 }

@@ -1,0 +1,239 @@
+package io.cairn.engine.pipeline.snapshotter;
+
+import io.cairn.engine.cluster.transfer.IncrementHeader;
+import io.cairn.engine.cluster.transfer.SnapshotReceiver;
+import io.cairn.engine.cluster.transfer.TransferMessage;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.storage.NodeSettings;
+import io.cairn.engine.node.storage.NodeState;
+import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.pipeline.link.AgentReports;
+import io.cairn.engine.pipeline.link.ApplierRequests;
+import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.InstallHandover;
+import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.snapshot.SnapshotException;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageFile;
+import org.agrona.concurrent.EpochClock;
+
+/**
+ * Turns a snapshot or an increment of another member into this member's state. It is restored beside the state in use, and then handed to the
+ * Sequencer and the Applier ({@link InstallHandover}). One that cannot be restored changes nothing; the crash argument is {@code InstallIntent}'s.
+ *
+ * <p>Owner: the Snapshotter, which writes no snapshot of its own while this {@link #isActive()}.
+ */
+final class ReceivedSnapshots implements SnapshotReceiver.Host {
+    /** What an installation needs of the Snapshotter's other duties. */
+    interface Owner {
+        /** @return false while a snapshot is being written or the state is being rebuilt. */
+        boolean isIdle();
+
+        long term();
+
+        void demandSnapshot();
+
+        void syncOutcomes();
+
+        /** The set of snapshot files has changed, or is about to. */
+        void onArrived();
+
+        void onStateReplaced(NodeState next, long nowNs);
+
+        /** The snapshot is in use, or was not needed. */
+        void onInstalled();
+
+        void onInstallFailed(SnapshotException cause);
+    }
+
+    private final NodeStorage storage;
+    private final SnapshotStore store;
+    private final PipelinePositions positions;
+    private final SyncerRequests syncerRequests;
+    private final InstallHandover installs;
+    private final PipelineCounts counts;
+    private final EngineStatistics statistics;
+    private final Owner owner;
+    private final EpochClock epochClock;
+    private final boolean isIncremental;
+    private final long transferBytesPerSecond;
+    private IncrementAssembly assembly;
+    /** The transfer that asked last what an increment could be built on. */
+    private long baseAskedBy;
+    private boolean isInstalling;
+    private boolean isInstallingIncrement;
+
+    ReceivedSnapshots(
+        final NodeSettings settings,
+        final NodeStorage storage,
+        final PipelinePositions positions,
+        final SyncerRequests syncer,
+        final ApplierRequests applier,
+        final AgentReports reports,
+        final Owner owner) {
+        this.storage = storage;
+        this.positions = positions;
+        this.owner = owner;
+        store = storage.snapshots();
+        syncerRequests = syncer;
+        installs = applier.install();
+        counts = reports.counts();
+        statistics = reports.statistics();
+        epochClock = settings.epochClock();
+        isIncremental = settings.configuration().bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
+        transferBytesPerSecond = settings.configuration().sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
+    }
+
+    boolean isActive() {
+        return assembly != null || isInstalling;
+    }
+
+    /** One step, while {@link #isActive()}. */
+    int doWork(final long nowNs, final BudgetPause pause) {
+        if (isInstalling) {
+            return awaitInstallation(nowNs);
+        }
+        return pause.isOver(nowNs) ? pause.charge(nowNs, assemble(nowNs)) : 0;
+    }
+
+    /**
+     * What an increment could be built on: the newest snapshot here. One is written first, once for each time that somebody asks, where the state
+     * has come further, so that no more than what is missing is sent.
+     */
+    long incrementBase(final TransferMessage question) {
+        if (!mayPublish()) {
+            return -1;
+        }
+        if (positions.stateIndex() == store.newestIndex() || baseAskedBy == question.transferId) {
+            return store.newestIndex();
+        }
+        baseAskedBy = question.transferId;
+        owner.demandSnapshot();
+        return -1;
+    }
+
+    @Override
+    public long stateIndex() {
+        return positions.stateIndex();
+    }
+
+    @Override
+    public long term() {
+        return owner.term();
+    }
+
+    @Override
+    public boolean mayPublish() {
+        return !isActive() && owner.isIdle();
+    }
+
+    @Override
+    public void beforePublish(final SnapshotManifest manifest) {
+        owner.syncOutcomes();
+        storage.intendInstallation(manifest.index(), manifest.term());
+    }
+
+    @Override
+    public void onReceived(final SnapshotManifest manifest) {
+        owner.onArrived();
+        try {
+            installs.offer(storage.restore(manifest));
+            isInstalling = true;
+        } catch (final RuntimeException ex) {
+            // The intent stays: what was published may be whole, or what it is built on, and the next start finds it.
+            owner.onInstallFailed(new SnapshotException("the snapshot " + manifest.name() + " cannot be installed: " + ex.getMessage(), ex));
+        }
+    }
+
+    @Override
+    public void onIncrement(final IncrementHeader header, final StorageFile file) {
+        owner.onArrived();
+        owner.syncOutcomes();
+        isInstallingIncrement = true;
+        try {
+            assembly = new IncrementAssembly(storage, epochClock, transferBytesPerSecond, isIncremental, header, file);
+        } catch (final RuntimeException ex) {
+            incrementFailed(ex);
+        }
+    }
+
+    private int assemble(final long nowNs) {
+        try {
+            final int work = assembly.doWork(nowNs);
+            if (assembly.state() != null) {
+                installs.offer(assembly.state());
+                assembly = null;
+                isInstalling = true;
+            }
+            return work;
+        } catch (final RuntimeException ex) {
+            incrementFailed(ex);
+            return 1;
+        }
+    }
+
+    /** The state in use and what is on disk are as they were. */
+    private void incrementFailed(final RuntimeException cause) {
+        dropAssembly();
+        isInstallingIncrement = false;
+        // The intent stays, here as well: it may be of a chain that broke off before.
+        owner.onInstallFailed(new SnapshotException("an incremental snapshot cannot be installed: " + cause.getMessage(), cause));
+    }
+
+    @Override
+    public void onFailed(final RuntimeException cause) {
+        statistics.onSnapshotFailure(cause);
+    }
+
+    private int awaitInstallation(final long nowNs) {
+        final long progress = installs.state();
+        if (progress != InstallHandover.INSTALLED && progress != InstallHandover.DECLINED) {
+            return 0;
+        }
+        final NodeState next = installs.next();
+        if (WriteAheadLog.index(storage.log().durablePosition()) < next.index()) {
+            // The log holds what the snapshot includes, but would not after a power loss: until it does, a start must know about the installation.
+            syncerRequests.requestForce(next.index());
+            return 0;
+        }
+        if (progress == InstallHandover.INSTALLED) {
+            installs.previous().close();
+            store.onStateReplaced(next.manifest());
+            owner.onStateReplaced(next, nowNs);
+            final Position installed = isInstallingIncrement ? counts.incrementsInstalled : counts.snapshotsInstalled;
+            installed.set(installed.getPlain() + 1);
+            statistics.onSnapshotInstalled(next.index());
+        } else {
+            next.close();
+        }
+        installs.done();
+        isInstallingIncrement = false;
+        isInstalling = false;
+        storage.installationDone();
+        owner.onInstalled();
+        return 1;
+    }
+
+    void dropAssembly() {
+        if (assembly != null) {
+            assembly.close();
+            assembly = null;
+        }
+    }
+
+    /** When no agent runs any more: closes the state that is not in use. */
+    void abandon() {
+        final long progress = installs.state();
+        if (progress == InstallHandover.SWAPPED || progress == InstallHandover.INSTALLED) {
+            installs.previous().close();
+        } else if (progress != InstallHandover.IDLE) {
+            installs.next().close();
+        }
+        installs.done();
+    }
+}
