@@ -32,6 +32,8 @@ final class ClusterConsole implements AutoCloseable {
     private final CairnClient client;
     private final List<String> targets;
     private final long deadlineNs;
+    /** After this a member that has not answered counts as absent. */
+    private final long lookNs;
 
     /**
      * A member as it was found.
@@ -81,6 +83,11 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     ClusterConsole(final String members, final ConnectionOptions connection, final long timeoutNs) {
+        this(members, connection, timeoutNs, LOOK_NS);
+    }
+
+    ClusterConsole(final String members, final ConnectionOptions connection, final long timeoutNs, final long lookNs) {
+        this.lookNs = Math.max(LOOK_NS, lookNs);
         targets = new ArrayList<>(new LinkedHashSet<>(List.of(members.replace(" ", "").split(","))));
         deadlineNs = System.nanoTime() + timeoutNs;
         client = CairnClient.unconnected(connection.context(members).timeout(Duration.ofNanos(timeoutNs)));
@@ -116,11 +123,11 @@ final class ClusterConsole implements AutoCloseable {
 
     /** @return every member that those who answer know of, and those that were named. */
     View look() {
-        final Map<String, Object> answers = new LinkedHashMap<>(ask(new LinkedHashSet<>(targets), AdminRequest.of(AdminRequest.STATUS), LOOK_NS));
+        final Map<String, Object> answers = new LinkedHashMap<>(ask(new LinkedHashSet<>(targets), AdminRequest.of(AdminRequest.STATUS), lookNs));
         final Map<Integer, String> known = places(answers);
         final Set<String> others = new LinkedHashSet<>(known.values());
         others.removeAll(answers.keySet());
-        answers.putAll(ask(others, AdminRequest.of(AdminRequest.STATUS), LOOK_NS));
+        answers.putAll(ask(others, AdminRequest.of(AdminRequest.STATUS), lookNs));
         final Map<Integer, Found> byId = new TreeMap<>();
         final List<Found> nameless = new ArrayList<>();
         places(answers).forEach((id, endpoint) -> byId.put(id, new Found(id, endpoint, null, String.valueOf(answers.get(endpoint)))));
@@ -178,7 +185,7 @@ final class ClusterConsole implements AutoCloseable {
         if (leader == null) {
             return digests;
         }
-        final Object marked = ask(Set.of(leader.endpoint()), AdminRequest.of(AdminRequest.MARK), LOOK_NS).get(leader.endpoint());
+        final Object marked = ask(Set.of(leader.endpoint()), AdminRequest.of(AdminRequest.MARK), lookNs).get(leader.endpoint());
         if (!(marked instanceof AdminReply mark) || mark.code() != AdminReply.OK) {
             return digests;
         }

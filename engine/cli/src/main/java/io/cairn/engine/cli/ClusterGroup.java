@@ -57,7 +57,7 @@ final class ClusterGroup {
     private ConnectionOptions connection;
 
     @Option(names = "--timeout", scope = ScopeType.INHERIT, paramLabel = "DURATION", converter = KvGroup.DurationNs.class,
-        description = "Time limit (default: 8s for queries, 60s for changes).")
+        description = "Time limit (default: 8s for queries, 60s for changes). A query waits a quarter of it for each member, at least 2s.")
     private Long timeoutNs;
 
     private static final long LOOK_TIMEOUT_NS = 8_000_000_000L;
@@ -76,7 +76,9 @@ final class ClusterGroup {
         } catch (final IllegalArgumentException ex) {
             throw refused(ex.getMessage());
         }
-        return new ClusterConsole(cluster, connection, timeoutNs == null ? otherwiseNs : timeoutNs);
+        final long limitNs = timeoutNs == null ? otherwiseNs : timeoutNs;
+        // A query asks up to four times. A change asks again and again, and must not wait long for a member that is down.
+        return new ClusterConsole(cluster, connection, limitNs, otherwiseNs == LOOK_TIMEOUT_NS ? limitNs / 4 : 0);
     }
 
     @Command(name = "status", description = "Shows every member: role, term, log, snapshot, lag, sessions, and digests at one entry.")
