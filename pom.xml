@@ -259,6 +259,8 @@
               <!-- processing: annotation processors of test libraries claim nothing; classfile and path: third-party jars. -->
               <arg>-Xlint:all,-processing,-classfile,-path,-options${cairn.lint.jdk}</arg>
               <arg>-Werror</arg>
+              <!-- Linking a call site for each string concatenation slows the start of an engine in a new JVM. -->
+              <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
           </configuration>
         </plugin>

@@ -144,8 +144,8 @@ final class SnapshotReader {
 
     private static LivePages live(final PageBitmap pages) {
         final LivePages live = new LivePages(pages.pageCount());
-        for (int page = pages.next(0); page < pages.pageCount(); page = pages.next(page + 1)) {
-            live.add(page);
+        for (int word = 0; word < PageBitmap.wordCount(pages.pageCount()); word++) {
+            live.addWord(word, pages.word(word));
         }
         return live;
     }

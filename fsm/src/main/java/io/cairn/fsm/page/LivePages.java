@@ -43,6 +43,21 @@ public final class LivePages {
         return count;
     }
 
+    /**
+     * Adds 64 ids at once.
+     *
+     * @param word the first of them, divided by 64.
+     * @param bits bit {@code n} stands for the id {@code 64 * word + n}.
+     */
+    public void addWord(final int word, final long bits) {
+        count += Long.bitCount(bits & ~words[word]);
+        words[word] |= bits;
+    }
+
+    long word(final int word) {
+        return words[word];
+    }
+
     /** @return the bound. */
     public int pageCount() {
         return pageCount;

@@ -276,18 +276,25 @@ public final class PageArena implements AutoCloseable {
 
     /** Last step of a restore: the free list is every page that is not live; the root is the newest. */
     void completeRestore(final LivePages live, final FrozenRoot root) {
-        for (int pageId = pageCount - 1; pageId >= 0; pageId--) {
-            if (live.contains(pageId)) {
-                lists.born(pageId, root.epoch());
-            } else {
-                free(pageId);
-            }
+        for (int word = pageCount - 1 >> 6; word >= 0; word--) {
+            restorePages(word << 6, live.word(word), root.epoch());
         }
         livePages = live.count();
         PageStateException.check(livePages + freePages == pageCount, "live and free pages do not add up");
         epoch = root.epoch() + 1;
         reclaimer.publish(root, NO_PAGES);
         publishAvailable();
+    }
+
+    /** A method of its own for each 64 pages, so that a cold JVM compiles it early. */
+    private void restorePages(final int first, final long liveBits, final long birth) {
+        for (int i = Math.min(Long.SIZE, pageCount - first) - 1; i >= 0; i--) {
+            if ((liveBits >>> i & 1) != 0) {
+                lists.restored(first + i, birth);
+            } else {
+                free(first + i);
+            }
+        }
     }
 
     FrozenRoot freeze(final int catalogRoot) {

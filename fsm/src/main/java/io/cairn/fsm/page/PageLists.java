@@ -54,6 +54,13 @@ final class PageLists {
         EPOCH.setRelease(extent, 2 * (pageId & extentMask) + 1, ALIVE);
     }
 
+    /** As {@link #born}, while no other thread knows the arena. */
+    void restored(final int pageId, final long epoch) {
+        final long[] extent = lifetimes[pageId >>> extentShift];
+        extent[2 * (pageId & extentMask)] = epoch;
+        extent[2 * (pageId & extentMask) + 1] = ALIVE;
+    }
+
     void died(final int pageId, final long epoch) {
         EPOCH.setRelease(lifetimes[pageId >>> extentShift], 2 * (pageId & extentMask) + 1, epoch);
     }

@@ -5,6 +5,7 @@ import io.cairn.fsm.page.PageMemory;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.Checksums;
+import io.cairn.snapshot.format.PageBitmap;
 import org.agrona.LangUtil;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
@@ -47,6 +48,8 @@ public final class CachedPages implements PageMemory {
     private static final long RETIRED = 8;
     private static final long ADDRESS = ~15L;
     private static final long VOID = 2;
+    /** Sixteen times what the hints of a page take. */
+    private static final int HEAP_BYTES_PER_HINTED_PAGE = 1024;
     private static final int WARM_PAGES = 128;
     private static final int WARM_STEPS = 16_384;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
@@ -117,7 +120,8 @@ public final class CachedPages implements PageMemory {
 
     @Override
     public int residentPagesMax() {
-        return (int)Math.min(Integer.MAX_VALUE, pool.capacityBytes() / pool.pageSize);
+        // The arena keeps leaf hints on the heap for this many pages, which must not crowd out the page tables.
+        return (int)Math.min(Integer.MAX_VALUE, Math.min(pool.capacityFrames(), Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_HINTED_PAGE));
     }
 
     @Override
@@ -261,7 +265,7 @@ public final class CachedPages implements PageMemory {
     @Override
     public void free(final int pageId) {
         long entry = entry(pageId);
-        while (!(entry > 0 ? changeState(pageId, entry, IDLE) : replace(pageId, entry, absent(VOID)))) {
+        while (!(entry > 0 ? changeState(pageId, entry, IDLE) : (entry & VOID) != 0 || replace(pageId, entry, absent(VOID)))) {
             entry = entry(pageId);
         }
     }
@@ -334,10 +338,20 @@ public final class CachedPages implements PageMemory {
     /** The live pages of a chain are the content of this blank arena. Store's thread. */
     public void onRestored(final SnapshotChain chain) {
         // No other thread knows the arena yet.
-        final long[][] extents = table;
         final long onDisk = absent(0);
-        locations.attach(chain, false, pageId -> extents[pageId >>> EXTENT_SHIFT][pageId & EXTENT_MASK] = onDisk);
+        for (int first = 0, word = 0; word < PageBitmap.wordCount(chain.live().pageCount()); first += Long.SIZE, word++) {
+            fill(table[first >>> EXTENT_SHIFT], first & EXTENT_MASK, chain.live().word(word), onDisk);
+        }
+        locations.restore(chain);
         nextToWarm = 0;
+    }
+
+    private static void fill(final long[] extent, final int offset, final long chosen, final long entry) {
+        for (int i = 0; i < Long.SIZE; i++) {
+            if ((chosen >>> i & 1) != 0) {
+                extent[offset + i] = entry;
+            }
+        }
     }
 
     /** Puts verified bytes of a restored page into the cache. Any thread. */
@@ -407,6 +421,9 @@ public final class CachedPages implements PageMemory {
      * @throws DamagedPageException as any read.
      */
     public int warm() {
+        if (locations.expandSome()) {
+            return 1;
+        }
         if (nextToWarm >= pageCount || pool.roomBytes() == 0) {
             nextToWarm = Integer.MAX_VALUE;
             return 0;

@@ -3,6 +3,7 @@ package io.cairn.snapshot.cache;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.snapshot.chain.ChainElement;
+import io.cairn.snapshot.chain.PagePlaces;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.Findings;
@@ -31,10 +32,14 @@ import static io.cairn.snapshot.cache.CachedPages.EXTENT_SHIFT;
  * <p>
  * Changed by the thread of the snapshot store, under the lock of this object. Any thread reads without the lock; a read that meets a page on the move
  * fails its checksum or finds the file closed, and is repeated under the lock.
+ * <p>
+ * A restore only keeps the chain's indexes, so that it takes no time per page. They are expanded an extent at a time, at its first use or in the
+ * background, and all of them before any location changes.
  */
 public final class PageLocations {
     /** Attempts under the lock before a page counts as damaged: a device may fail once. */
     private static final int ATTEMPTS = 2;
+    private static final int EXPAND_EXTENTS = 16;
     /** A read that takes longer came from the device. Only then is a prefetch worth its system call. */
     private static final long DEVICE_READ_NS = TimeUnit.MICROSECONDS.toNanos(25);
     /** Many, because prefetches that work leave no slow read to renew them. */
@@ -45,6 +50,9 @@ public final class PageLocations {
     private final int pageSize;
     private final List<OpenFile> files = new ArrayList<>();
     private volatile Extent[] extents = new Extent[1];
+    /** Empty once all extents of the restored chain are expanded. */
+    private volatile List<RestoredFile> restored = List.of();
+    private int nextToExpand;
     private volatile Findings damage;
     private volatile boolean isDamaged;
     private boolean closed;
@@ -75,10 +83,18 @@ public final class PageLocations {
         }
     }
 
+    private record RestoredFile(OpenFile file, PagePlaces places) {
+    }
+
     private static final class Extent {
         private final OpenFile[] files = new OpenFile[EXTENT_PAGES];
         /** The checksum in the upper half, the slot in the lower. */
         private final long[] places = new long[EXTENT_PAGES];
+
+        void set(final int pageId, final OpenFile file, final int slot, final int checksum) {
+            places[pageId & EXTENT_MASK] = (long)checksum << Integer.SIZE | slot;
+            files[pageId & EXTENT_MASK] = file;
+        }
     }
 
     PageLocations(final int pageSize) {
@@ -108,6 +124,57 @@ public final class PageLocations {
         return false;
     }
 
+    /** Takes the live pages of a chain, as the first thing. */
+    synchronized void restore(final SnapshotChain chain) {
+        final List<RestoredFile> opened = new ArrayList<>();
+        for (final ChainElement element : chain.elements()) {
+            final RestoredFile next = new RestoredFile(open(element), element.places());
+            next.file.pages = next.places.count();
+            opened.add(next);
+        }
+        extents = new Extent[(chain.live().pageCount() >>> EXTENT_SHIFT) + 1];
+        restored = opened;
+    }
+
+    private OpenFile open(final ChainElement element) {
+        final OpenFile file = new OpenFile(element.findings().snapshot(), element.openPages());
+        files.add(file);
+        return file;
+    }
+
+    /** Expands the next few extents of a restored chain. @return false if none was left. */
+    boolean expandSome() {
+        if (restored.isEmpty()) {
+            return false;
+        }
+        synchronized (this) {
+            for (final int end = Math.min(extents.length, nextToExpand + EXPAND_EXTENTS); nextToExpand < end; nextToExpand++) {
+                expand(nextToExpand);
+            }
+            restored = nextToExpand < extents.length ? restored : List.of();
+        }
+        return true;
+    }
+
+    private void expandAll() {
+        while (expandSome()) {
+            continue;
+        }
+    }
+
+    private synchronized Extent expand(final int index) {
+        if (extents[index] == null && !restored.isEmpty()) {
+            final Extent extent = new Extent();
+            final long first = (long)index << EXTENT_SHIFT;
+            for (final RestoredFile source : restored) {
+                source.places.forEach((int)first, (int)Math.min(Integer.MAX_VALUE, first + EXTENT_PAGES),
+                    (pageId, slot, checksum) -> extent.set(pageId, source.file, slot, checksum));
+            }
+            extents[index] = extent;
+        }
+        return extents[index];
+    }
+
     /**
      * Takes the pages that a chain assigns to its elements.
      *
@@ -115,11 +182,11 @@ public final class PageLocations {
      * @param placed told of each page once it can be read.
      */
     synchronized void attach(final SnapshotChain chain, final boolean isMove, final IntConsumer placed) {
+        expandAll();
         for (int i = 0; i < chain.elements().size() && !closed; i++) {
             final ChainElement element = chain.elements().get(i);
-            final OpenFile file = new OpenFile(element.findings().snapshot(), element.openPages());
-            files.add(file);
-            element.forEachAssigned((pageId, slot, checksum) -> {
+            final OpenFile file = open(element);
+            element.places().forEach(0, Integer.MAX_VALUE, (pageId, slot, checksum) -> {
                 final OpenFile before = isMove ? fileOf(pageId) : null;
                 if (!isMove || before != null && !before.isUnpublished) {
                     place(pageId, file, slot, checksum);
@@ -131,6 +198,7 @@ public final class PageLocations {
 
     /** A page of a pinned root can be read from the fsynced part of its snapshot, even if that is never published. */
     synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final int slot, final int checksum) {
+        expandAll();
         if (file.open == null) {
             file.open = new OpenFile(file.snapshot, file.opener.get());
             file.open.isUnpublished = true;
@@ -146,12 +214,12 @@ public final class PageLocations {
             before.pages--;
         }
         file.pages++;
-        extent.places[pageId & EXTENT_MASK] = (long)checksum << Integer.SIZE | slot;
-        extent.files[pageId & EXTENT_MASK] = file;
+        extent.set(pageId, file, slot, checksum);
     }
 
     /** Forgets the locations of all other pages, and closes the files that have none left. */
     synchronized void retainIf(final IntPredicate isNeeded) {
+        expandAll();
         final Extent[] all = extents;
         for (int index = 0; index < all.length; index++) {
             for (int i = 0; all[index] != null && i < EXTENT_PAGES; i++) {
@@ -171,7 +239,10 @@ public final class PageLocations {
 
     synchronized void close() {
         closed = true;
-        retainIf(pageId -> false);
+        restored = List.of();
+        extents = new Extent[extents.length];
+        files.forEach(file -> file.file.close());
+        files.clear();
     }
 
     /** @return the address of the verified page in this thread's buffer; 0 if anything failed. */
@@ -209,19 +280,21 @@ public final class PageLocations {
     }
 
     void prefetch(final int pageId) {
-        final OpenFile file = prefetchCredit > 0 ? fileOf(pageId) : null;
+        final Extent extent = prefetchCredit > 0 ? extentOf(pageId) : null;
+        final OpenFile file = extent == null ? null : extent.files[pageId & EXTENT_MASK];
         if (file != null) {
             prefetchCredit--;
-            file.file.prefetch(PageFile.position((int)extents[pageId >>> EXTENT_SHIFT].places[pageId & EXTENT_MASK], pageSize), pageSize);
+            file.file.prefetch(PageFile.position((int)extent.places[pageId & EXTENT_MASK], pageSize), pageSize);
         }
     }
 
     private long read(final int pageId, final Findings findings) {
-        final OpenFile file = fileOf(pageId);
+        final Extent extent = extentOf(pageId);
+        final OpenFile file = extent == null ? null : extent.files[pageId & EXTENT_MASK];
         if (file == null) {
             return 0;
         }
-        final long place = extents[pageId >>> EXTENT_SHIFT].places[pageId & EXTENT_MASK];
+        final long place = extent.places[pageId & EXTENT_MASK];
         final long position = PageFile.position((int)place, pageSize);
         final ByteBuffer buffer = buffer();
         String failure;
@@ -254,9 +327,18 @@ public final class PageLocations {
     }
 
     private OpenFile fileOf(final int pageId) {
-        final Extent[] all = extents;
-        final Extent extent = pageId >>> EXTENT_SHIFT < all.length ? all[pageId >>> EXTENT_SHIFT] : null;
+        final Extent extent = extentOf(pageId);
         return extent == null ? null : extent.files[pageId & EXTENT_MASK];
+    }
+
+    private Extent extentOf(final int pageId) {
+        final Extent[] all = extents;
+        final int index = pageId >>> EXTENT_SHIFT;
+        if (index >= all.length) {
+            return null;
+        }
+        final Extent extent = all[index];
+        return extent != null ? extent : expand(index);
     }
 
     private Extent extentFor(final int pageId) {

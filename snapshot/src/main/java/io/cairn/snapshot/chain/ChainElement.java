@@ -96,17 +96,9 @@ public final class ChainElement implements AutoCloseable {
         assigned.takeFrom(remaining, index.stored());
     }
 
-    /** Told where a page is. */
-    @FunctionalInterface
-    public interface PlaceConsumer {
-        void onPage(int pageId, int slot, int checksum);
-    }
-
-    /** Gives the pages that the chain takes from here, in order of id. */
-    public void forEachAssigned(final PlaceConsumer consumer) {
-        for (final StoredPages pages = new StoredPages(this, 0, assigned.pageCount()); pages.isThere(); pages.advance()) {
-            consumer.onPage(pages.page(), pages.slot(), pages.checksum());
-        }
+    /** Where the pages are that the chain takes from here. */
+    public PagePlaces places() {
+        return new PagePlaces(assigned, index.stored(), index.checksums(), header.isDense());
     }
 
     public StorageFile openPages() {

@@ -106,6 +106,12 @@ final class CheckedBlocksReader implements AutoCloseable {
         return payload.getInt(offset, LITTLE_ENDIAN);
     }
 
+    int[] getInts(final int offset, final int count) {
+        final int[] values = new int[count];
+        memory.slice(offset, count * Integer.BYTES).order(LITTLE_ENDIAN).asIntBuffer().get(values);
+        return values;
+    }
+
     long getLong(final int offset) {
         return payload.getLong(offset, LITTLE_ENDIAN);
     }

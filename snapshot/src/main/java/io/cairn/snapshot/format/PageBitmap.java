@@ -13,7 +13,7 @@ public final class PageBitmap {
     private int cardinality;
 
     /** Words of 64 bits that hold {@code pageCount} bits. */
-    static int wordCount(final int pageCount) {
+    public static int wordCount(final int pageCount) {
         return (int)((pageCount + 63L) >>> 6);
     }
 
@@ -62,7 +62,8 @@ public final class PageBitmap {
         return cardinality;
     }
 
-    long word(final int i) {
+    /** Bit {@code n} stands for the page {@code 64 * i + n}. */
+    public long word(final int i) {
         return words[i];
     }
 

@@ -114,6 +114,11 @@ public final class PageIndex implements AutoCloseable {
         return reader.getInt(checksumsOffset + rank * Integer.BYTES);
     }
 
+    /** A copy of all checksums, by rank. */
+    public int[] checksums() {
+        return reader.getInts(checksumsOffset, stored.cardinality());
+    }
+
     @Override
     public void close() {
         reader.close();
