@@ -18,6 +18,8 @@ import java.util.Set;
  */
 public final class SnapshotUpkeep {
     private static final long UNSETTLED = -1;
+    /** The last snapshot before a close writes at most this many times the size of a small state more than it has to. */
+    private static final int CLOSE_EXTRA_FACTOR = 16;
     /** A merge writes at least this many bytes for each byte of the increments beside it, so they add at most half the state meanwhile. */
     private static final int MERGE_BYTES_PER_INCREMENT_BYTE = 2;
 
@@ -34,6 +36,7 @@ public final class SnapshotUpkeep {
     /** Damage that a merge found; acted on when no snapshot is written. */
     private DamagedChainException damage;
     private boolean isIdle;
+    private boolean isClosing;
     /** No file older than this index is to be kept; 0 unless a compaction was requested. */
     private long compactionIndex;
     private long settledAt = UNSETTLED;
@@ -113,6 +116,9 @@ public final class SnapshotUpkeep {
         final boolean canMergeBeside = SnapshotMerger.canRunBesideSnapshots(formatVersion);
         // A merge that has ended since the snapshot began may have replaced its base.
         final List<SnapshotManifest> chain = shelf.catalog.chain(base.index() == shelf.newestIndex() ? shelf.catalog.newest() : base);
+        if (chain != null && isClosing && liveBytes - changedBytes > CLOSE_EXTRA_FACTOR * context.smallStateBytes()) {
+            return false;
+        }
         final boolean isFull = chain == null || !canMergeBeside && compactionIndex > 0 || (merger == null ?
             policy.prefersFull(chain, index, changedBytes, liveBytes, canMergeBeside) : policy.isMostlyChanged(changedBytes, liveBytes));
         if (isFull) {
@@ -198,6 +204,12 @@ public final class SnapshotUpkeep {
      */
     public boolean isMerging() {
         return merger != null;
+    }
+
+    /** The store is about to be closed: a merge is given up, and a large state is not rewritten where an increment will do. */
+    public void onClosing() {
+        isClosing = true;
+        cancelMerge();
     }
 
     /** Gives up a merge in progress and removes what it wrote. */

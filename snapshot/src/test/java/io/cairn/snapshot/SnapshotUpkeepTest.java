@@ -95,6 +95,22 @@ class SnapshotUpkeepTest {
     }
 
     @Test
+    void shouldNotRewriteALargeStateWhileClosing() {
+        try (SnapshotStore store = new SnapshotStore(large().incrementPercentMax(10).conclude())) {
+            append(20_000);
+            take(store, state, 1, true);
+            overwrite(1_000);
+            assertTrue(take(store, state, 2, true).base().isEmpty());
+
+            overwrite(1_000);
+            store.upkeep().onClosing();
+
+            assertTrue(take(store, state, 3, true).base().isPresent());
+        }
+        assertRestores(DIR);
+    }
+
+    @Test
     void shouldContinueAMergedSnapshotWithAnIncrementThatWasWrittenMeanwhile() {
         try (SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(2).fallback(false).conclude())) {
             final SnapshotManifest top = mergeBesideAnIncrement(store);

@@ -39,6 +39,7 @@ final class SnapshotSchedule {
     private final long replayNs;
     private final long idleNs;
     private final long triggerBytes;
+    private final long lastIndexAtStart;
     private volatile Mark covered;
     private Mark frozen;
     private long activeNs;
@@ -59,6 +60,7 @@ final class SnapshotSchedule {
         replayNs = configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY);
         idleNs = configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
         triggerBytes = configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES);
+        lastIndexAtStart = positions.appended.get();
         activeNs = nowNs;
         covered = mark();
     }
@@ -71,7 +73,9 @@ final class SnapshotSchedule {
             activeNs = nowNs;
         }
         final boolean isIdle = idleNs > 0 && nowNs - activeNs >= idleNs;
-        if (isWorthASnapshot() && (isIdle || replayNs > 0 && expectedReplayNs() >= replayNs) || isIdle && hasShrunk()) {
+        // A snapshot during the replay of a start would compete with it for the disk, and be outdated at its end.
+        final boolean isStarting = positions.applied.get() < Math.min(lastIndexAtStart, positions.committed.get());
+        if (isWorthASnapshot() && (isIdle || !isStarting && replayNs > 0 && expectedReplayNs() >= replayNs) || isIdle && hasShrunk()) {
             policy.shortenReplay();
         }
         store.upkeep().idle(isIdle);

@@ -309,7 +309,7 @@ public final class SnapshotterAgent implements Agent {
             storage.snapshotRemoval().hurry();
         }
         if (isClosing) {
-            store.upkeep().cancelMerge();
+            store.upkeep().onClosing();
         }
     }
 
