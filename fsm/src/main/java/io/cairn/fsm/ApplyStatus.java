@@ -127,7 +127,8 @@ public final class ApplyStatus {
             case OVERFLOW -> "the sum does not fit into 64 bits";
             case BATCH_TOO_LARGE -> "a batch has at most " + Limits.BATCH_OPERATIONS_MAX + " operations and as many conditions (of each, " +
                 Limits.BATCH_RANGES_MAX + " on ranges), and counts at most " + Limits.BATCH_COUNTED_KEYS_MAX + " keys; split it";
-            case STATE_FULL -> "the state has no room; delete keys, or raise state.memory.max and open again";
+            case STATE_FULL -> "the state has no room; delete keys, or raise state.memory.max and open again " +
+                "(each GiB of state also needs 16 MiB of -Xmx)";
             case REPLY_TOO_LONG -> "the answer does not fit into the reply; ask for less";
             case RESULT_TOO_LONG -> "the command took effect, but its result overflowed the reply; return less, or raise reply.ring.size";
             case SESSION_EXPIRED -> "the session is unknown or has expired, the command was not executed; open a new one";

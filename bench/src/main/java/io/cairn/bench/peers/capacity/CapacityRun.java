@@ -25,7 +25,7 @@ public final class CapacityRun {
         "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
         "--add-opens=java.base/java.nio=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
     private static final long HEAP_MIB_MIN = 128;
-    private static final long HEAP_MIB_PER_GIB = 32;
+    private static final long HEAP_MIB_PER_GIB = 56;
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
     private static final double NS_PER_S = 1e9;
@@ -40,6 +40,7 @@ public final class CapacityRun {
     private String product;
     private String turn;
     private int keys;
+    private boolean isOrdered;
     private MemoryLimit limit;
 
     /**
@@ -66,7 +67,8 @@ public final class CapacityRun {
      * @throws IOException if the directory cannot be made or deleted.
      */
     public void run(final String row, final List<String> products) throws IOException {
-        final boolean isLimited = "memory".equals(row) || "large".equals(row);
+        isOrdered = "large".equals(row);
+        final boolean isLimited = isOrdered || "memory".equals(row);
         keys = isLimited ? (int) (plan.sizeBytes() / StoreWorker.ENTRY_BYTES) : plan.keys();
         try (MemoryLimit made = isLimited && plan.memoryBytes() > 0 ? new MemoryLimit(plan.memoryBytes()) : null) {
             limit = made;
@@ -196,11 +198,17 @@ public final class CapacityRun {
         final List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         command.addAll(JVM_FLAGS);
         // Cairn keeps its page tables on the heap. All products get the same.
-        command.add("-Xmx" + Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 2 + (HEAP_MIB_PER_GIB * keys * StoreWorker.ENTRY_BYTES >> 30)) + "m");
+        command.add("-Xmx" + heapMib() + "m");
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), StoreWorker.class.getName()));
         command.addAll(List.of(product, directory.toString(), Integer.toString(keys), Long.toString(memoryBytes)));
         plan.cairnSettings().forEach((key, value) -> command.add(key + "=" + value));
         return new StoreProcess(limit == null ? command : limit.wrap(command), directory.toRealPath());
+    }
+
+    /** As the manual advises. Keys in order fill their pages, and do not change them during a snapshot. */
+    private long heapMib() {
+        final long mibPerGib = isOrdered ? HEAP_MIB_PER_GIB * 2 / 3 : HEAP_MIB_PER_GIB;
+        return Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 4 + (mibPerGib * keys * StoreWorker.ENTRY_BYTES >> 30));
     }
 
     private void note(final String figure, final double value) {

@@ -36,7 +36,7 @@ import java.util.concurrent.Callable;
     name = "capacity",
     description = {
         "Measures restart time, disk and memory use, and data larger than memory, beside RocksDB and LMDB. Each store runs in a new JVM with "
-            + "a heap of 128 MiB (and 32 MiB for each GiB of data over 2), without fsync, on the data of the service workload (360 bytes a "
+            + "a heap of 128 MiB (more from 2 GiB of data on), without fsync, on the data of the service workload (360 bytes a "
             + "row), loaded in batches of 200.",
         "Rows: open (launch to first get, after a clean close and after SIGKILL), space (peak disk and memory during overwrites, and after "
             + "deleting 90 %%), memory (load, gets and a mix under a memory limit), large (Cairn only: load in key order, open, verify and back "

@@ -15,7 +15,8 @@ public final class StateWatch {
     private static final double RECOVERED = 0.8;
     /** Refusals less than this apart belong to one event. */
     private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(10);
-    private static final String REMEDY = "; delete keys, close iterators and read views, or raise state.memory.max and restart";
+    private static final String REMEDY = "; delete keys, close iterators and read views, or raise state.memory.max and restart" +
+        " (each GiB of state also needs 16 MiB of -Xmx)";
 
     private final EventLog log;
     private boolean isWarned;

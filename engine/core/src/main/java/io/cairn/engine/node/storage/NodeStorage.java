@@ -555,9 +555,9 @@ public final class NodeStorage implements AutoCloseable {
         return storageIo;
     }
 
-    /** @return pages that {@code state.memory.max} admits to the state; its arena is larger. */
+    /** @return pages that {@code state.memory.max} and the heap admit to the state; its arena is larger. */
     public int admittedPages() {
-        return StateFactory.admittedPages(configuration, state.tables().arena().pageSize());
+        return StateFactory.admittedPages(configuration, state.tables().arena().pageSize(), Runtime.getRuntime().maxMemory());
     }
 
     /** @return the state in use. Any thread. */

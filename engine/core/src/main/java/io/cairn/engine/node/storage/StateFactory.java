@@ -39,6 +39,10 @@ public final class StateFactory {
     private static final long BEYOND_BOUND_MIN = 1L << 30;
     /** Leaves some of the page ids to that reserve. */
     private static final long ADMITTED_PAGES_MAX = 15L << 27;
+    /** The tables take about 44 bytes for each page, half of that without a cache, and may have two thirds of the heap. */
+    private static final int HEAP_BYTES_PER_PAGE = 64;
+    /** What an engine needs of the heap whatever its state. */
+    private static final long HEAP_BASE_BYTES = 32L << 20;
 
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
@@ -81,8 +85,15 @@ public final class StateFactory {
         return loaded;
     }
 
-    static int admittedPages(final EffectiveConfiguration configuration, final int pageSize) {
+    private static int admittedPages(final EffectiveConfiguration configuration, final int pageSize) {
         return (int)Math.min(configuration.sizeBytes(ConfigKeys.STATE_MEMORY_MAX) / pageSize, ADMITTED_PAGES_MAX);
+    }
+
+    /** The page tables grow on the heap with the state. Writes are refused before they exhaust it, which would stop the whole process. */
+    static int admittedPages(final EffectiveConfiguration configuration, final int pageSize, final long heapBytes) {
+        final boolean isInFile = configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE;
+        final long roomBytes = Math.max(heapBytes / 4, heapBytes - HEAP_BASE_BYTES);
+        return (int)Math.min(admittedPages(configuration, pageSize), roomBytes / (isInFile ? HEAP_BYTES_PER_PAGE / 2 : HEAP_BYTES_PER_PAGE));
     }
 
     /** @return the cache of arenas with that page size; null where pages are in a scratch file. */
