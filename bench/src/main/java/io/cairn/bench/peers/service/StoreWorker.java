@@ -113,7 +113,7 @@ public final class StoreWorker {
             }
             case "steady" -> putSteadily(Long.parseLong(words[1]));
             case "finish" -> {
-                store.finishLoad();
+                store.compact();
                 store.prepareWrites();
             }
             case "compact" -> store.compact();
