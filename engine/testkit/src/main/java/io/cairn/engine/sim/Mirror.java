@@ -127,9 +127,10 @@ final class Mirror {
             throw new AssertionError("watch goes on after a restore: member " + member.id() + " accepts entry " + nextIndex + " of the lost history");
         }
         final long index = stream.nextIndex() - 1;
+        // While a snapshot is installed, the state can be past the end of the old log.
+        final boolean isLogComplete = !member.hasDiskFaults() && engine.appliedIndex() <= EngineAccess.log(engine).lastIndex();
         if (count == ChangeStream.COMPACTED) {
-            // While a snapshot is installed, the state can be past the end of the old log.
-            if (!member.hasDiskFaults() && index + 1 >= engine.firstIndex() && engine.appliedIndex() <= EngineAccess.log(engine).lastIndex()) {
+            if (isLogComplete && index + 1 >= engine.firstIndex()) {
                 throw new AssertionError("stream is compacted too early: member " + member.id() + " has its log from entry " + engine.firstIndex() +
                     " and refuses entry " + (index + 1));
             }
@@ -143,7 +144,7 @@ final class Mirror {
             }
             comparedIndex = index;
             coverage.add(Coverage.Event.MIRROR_COMPARED);
-        } else if (index < engine.appliedIndex() && !member.hasDiskFaults()) {
+        } else if (index < engine.appliedIndex() && isLogComplete) {
             throw new AssertionError("stream does not advance: at entry " + index + ", member " + member.id() + " at " + engine.appliedIndex());
         }
     }
