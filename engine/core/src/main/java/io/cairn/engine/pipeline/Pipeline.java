@@ -343,6 +343,11 @@ public final class Pipeline implements AutoCloseable {
         return path.positions().applied.get();
     }
 
+    /** @return log time of the snapshot from which the state in use was restored. */
+    public long restoredTimestampMs() {
+        return storage.state().timestampMs();
+    }
+
     /** @return bytes waiting in the ingress ring. */
     public long ingressDepthBytes() {
         return path.ingress().size();

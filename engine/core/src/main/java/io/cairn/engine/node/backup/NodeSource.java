@@ -105,7 +105,9 @@ public final class NodeSource {
     public long logTimeMs(final boolean isCurrent) {
         final long offsetMs = pipeline.counts().monotonicOffsetMs.get();
         if (offsetMs != ClockFile.UNKNOWN) {
-            return TimeUnit.NANOSECONDS.toMillis(settings.nanoClock().nanoTime() + pipeline.counts().sleptNs.get()) + offsetMs;
+            final long clockMs = TimeUnit.NANOSECONDS.toMillis(settings.nanoClock().nanoTime() + pipeline.counts().sleptNs.get()) + offsetMs;
+            // A snapshot of another member is in use before the log clock hears of it.
+            return Math.max(clockMs, pipeline.restoredTimestampMs());
         }
         return isCurrent && pipeline.positions().nextTimerMs.get() != PipelinePositions.NO_TIMER ? lastAppliedMs() : ClockFile.UNKNOWN;
     }
