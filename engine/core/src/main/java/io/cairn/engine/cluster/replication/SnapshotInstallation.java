@@ -35,6 +35,7 @@ public final class SnapshotInstallation {
     private final Wakeup applierWakeup;
     private boolean logBusy;
     private boolean resetRequested;
+    private boolean wasLogReset;
     private NodeState installed;
 
     /**
@@ -76,6 +77,11 @@ public final class SnapshotInstallation {
         return taken;
     }
 
+    /** @return whether the last installation discarded the log, instead of keeping the entries after the snapshot. */
+    public boolean wasLogReset() {
+        return wasLogReset;
+    }
+
     /** @return amount of work done. */
     public int doWork() {
         final long state = handover.state();
@@ -109,6 +115,7 @@ public final class SnapshotInstallation {
     }
 
     private void swap() {
+        wasLogReset = false;
         handover.swap();
         applierWakeup.signal();
     }
@@ -133,6 +140,7 @@ public final class SnapshotInstallation {
             unapplied.refuse(handover.appliedBefore() + 1, log.lastIndex());
             replicator.releaseCursors();
             resetRequested = true;
+            wasLogReset = true;
             syncerRequests.reset.submit(new SyncerRequests.LastIncluded(next.index(), next.term(), next.chain()));
             return 1;
         }

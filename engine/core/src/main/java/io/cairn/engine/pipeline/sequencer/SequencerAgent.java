@@ -200,7 +200,7 @@ public final class SequencerAgent implements Agent {
         final NodeState installed = work > 0 ? installations.takeInstalled() : null;
         if (installed != null) {
             requests.machine(installed.machine());
-            if (committed == 0) {
+            if (committed == 0 && installations.wasLogReset()) {
                 replicator.forgetTime();
             }
             logClock.onState(installed.timestampMs());
