@@ -29,14 +29,8 @@ import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
  * <p>
  * Not so where commits wait for fsyncs: each would wait for the dirty segment to be written. There it is synced slice by slice within the
  * {@link IoBudget}, unless the appender is about to need it, and stays clean until it is touched.
- * <p>
- * A member whose log is filling fast leaves the rest of a fresh segment allocated but unwritten, which reads as zeros too. Each of its fsyncs covers
- * many records then, so writing the file system's metadata with them costs less than writing every segment twice.
  */
 final class SegmentFactory {
-    /** A log that grows by 4 MB a second is filling fast. */
-    private static final long FAST_NS_PER_BYTE = 250;
-
     private final WalContext context;
     private final StorageIo storageIo;
     private final Path dir;
@@ -48,7 +42,6 @@ final class SegmentFactory {
     private final Runnable onDiskFull;
     private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
     private final boolean isKeptClean;
-    private final boolean isZeroingOptional;
 
     SegmentFactory(
         final WalContext context,
@@ -68,7 +61,6 @@ final class SegmentFactory {
         storageIo = context.storageIo();
         dir = context.dir();
         isKeptClean = context.isPreparingGently() && !context.acknowledgesUnforced();
-        isZeroingOptional = isKeptClean && !context.singleMember() && context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 
     Segment create() {
@@ -100,20 +92,13 @@ final class SegmentFactory {
     }
 
     private void dirty(final StorageFile file, final MappedRegion region) {
-        final Segment tail = isZeroingOptional ? preTouch.tail() : null;
-        final int startEnd = tail == null ? 0 : tail.publishedEnd();
-        final long startNs = System.nanoTime();
-        for (int at = 0; at < context.segmentBytes() && !isFillingFast(tail, startEnd, startNs); at += SLICE_LENGTH) {
+        for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
             final int until = Math.min(context.segmentBytes(), at + SLICE_LENGTH);
             if (!region.populate(at, until - at)) {
                 PreTouch.touchPages(region.buffer().addressOffset(), at, until);
             }
             endSlice(file, region);
         }
-    }
-
-    private static boolean isFillingFast(final Segment tail, final int startEnd, final long startNs) {
-        return tail != null && tail.publishedEnd() - startEnd > SLICE_LENGTH + (System.nanoTime() - startNs) / FAST_NS_PER_BYTE;
     }
 
     private void endSlice(final StorageFile file, final MappedRegion region) {
