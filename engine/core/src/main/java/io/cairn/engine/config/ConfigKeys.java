@@ -215,7 +215,7 @@ public final class ConfigKeys {
     public static final ConfigKey STATE_MEMORY_MAX = register(ConfigKey.size("state.memory.max", "4096g").between("1m", "8192g")
         .doc("Maximum size of the state's pages, in memory and on disk together. Commands that add data are rejected before it is reached; entries "
             + "already in the log are still applied. With state.storage=file the default is 64g.")
-        .cost("The heap needs about 12 MiB for each GiB of state; while a snapshot is written, changed pages count twice."));
+        .cost("The heap needs about 16 MiB for each GiB of state; while a snapshot is written, changed pages count twice."));
 
     /** Memory for cached pages, bytes; 0 is automatic. */
     public static final ConfigKey STATE_CACHE_SIZE = register(ConfigKey.size("state.cache.size", "0").between("0", "8192g")
