@@ -19,13 +19,14 @@ public class PinStress {
     private static final PageArena ARENA = new PageArena(new DirectExtentSource(), 256, 1, 16);
     private static final FrozenRoot OLD = new FrozenRoot(1, 1, 1, 1);
     private static final FrozenRoot NEW = new FrozenRoot(2, 1, 1, 1);
+    private static final int[] NO_PAGES = {};
 
     private final Epochs epochs = new Epochs();
     private final Pin pin = new Pin(ARENA, epochs);
 
     /** With a root that is there already. */
     public PinStress() {
-        epochs.publish(OLD);
+        epochs.publish(OLD, NO_PAGES);
     }
 
     /**
@@ -46,6 +47,6 @@ public class PinStress {
      */
     @Actor
     public void writer(final II_Result result) {
-        result.r2 = epochs.publish(NEW) == null ? 0 : 1;
+        result.r2 = epochs.publish(NEW, NO_PAGES) == null ? 0 : 1;
     }
 }

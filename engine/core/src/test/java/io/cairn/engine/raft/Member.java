@@ -82,6 +82,8 @@ final class Member implements RaftLog {
             log.remove(log.size() - 1);
         }
         durableIndex = last();
+        // If a damaged entry has become the last one, the mark of its fsync names its term.
+        lostTerms.remove(last());
     }
 
     /** What it promised before the test begins. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.raft;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -32,6 +33,11 @@ final class RandomScheduleTest {
     @Tag("full")
     void shouldStaySafeAndMakeProgressOnceHealed(final long seed) {
         new Schedule(seed).run();
+    }
+
+    @Test
+    void shouldRecoverWhereACrashLeavesADamagedEntryLast() {
+        new Schedule(1273).run();
     }
 
     /** One run. */
