@@ -2,12 +2,13 @@ package io.cairn.bench.load;
 
 import java.util.Locale;
 import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * A sequence of key numbers that was drawn before the measurement, so that choosing a key costs one array read. The sequence repeats when it ends.
  *
- * <p>The Zipfian distribution follows Gray et al., "Quickly generating billion-record synthetic databases" (SIGMOD 1994), with ranks scattered over
- * the key space, as in YCSB. Owned by the generator's thread.
+ * <p>Owned by the generator's thread.
  */
 public final class KeyChooser {
     /** How keys are drawn. */
@@ -40,7 +41,6 @@ public final class KeyChooser {
     }
 
     private static final int DRAWN_MAX = 1 << 21;
-    private static final double ZIPFIAN_EXPONENT = 0.99;
 
     private final int[] drawn;
     private final int length;
@@ -65,41 +65,28 @@ public final class KeyChooser {
             return new KeyChooser(null, keys);
         }
         final int[] drawn = new int[Math.min(DRAWN_MAX, Math.max(1 << 16, Integer.highestOneBit(keys) << 1))];
-        final SplittableRandom random = new SplittableRandom(seed);
-        if (distribution == Distribution.UNIFORM) {
-            for (int i = 0; i < drawn.length; i++) {
-                drawn[i] = random.nextInt(keys);
-            }
-        } else {
-            drawZipfian(drawn, keys, random);
+        final IntSupplier source = undrawn(distribution, keys).apply(new SplittableRandom(seed));
+        for (int i = 0; i < drawn.length; i++) {
+            drawn[i] = source.getAsInt();
         }
         return new KeyChooser(drawn, drawn.length);
     }
 
-    private static void drawZipfian(final int[] drawn, final int keys, final SplittableRandom random) {
-        double zeta = 0;
-        double zetaOfTwo = 0;
-        for (int rank = 1; rank <= keys; rank++) {
-            zeta += 1.0 / Math.pow(rank, ZIPFIAN_EXPONENT);
-            if (rank == 2) {
-                zetaOfTwo = zeta;
+    /**
+     * Draws each key when it is needed. Threads that shared a drawn sequence would repeat each other's keys, and find them in the store's cache.
+     *
+     * @param keys number of keys, at least 1.
+     * @return makes the keys of one thread from its own random numbers.
+     */
+    public static Function<SplittableRandom, IntSupplier> undrawn(final Distribution distribution, final int keys) {
+        return switch (distribution) {
+            case UNIFORM -> random -> () -> random.nextInt(keys);
+            case SEQUENTIAL -> random -> new KeyChooser(null, keys).startingAt(random.nextInt())::next;
+            case ZIPFIAN -> {
+                final Zipfian zipfian = new Zipfian(keys);
+                yield random -> () -> zipfian.next(random);
             }
-        }
-        final double alpha = 1.0 / (1.0 - ZIPFIAN_EXPONENT);
-        final double eta = keys < 3 ? 1 : (1 - Math.pow(2.0 / keys, 1 - ZIPFIAN_EXPONENT)) / (1 - zetaOfTwo / zeta);
-        for (int i = 0; i < drawn.length; i++) {
-            final double u = random.nextDouble();
-            final double uz = u * zeta;
-            final long rank;
-            if (uz < 1.0) {
-                rank = 0;
-            } else if (uz < 1.0 + Math.pow(0.5, ZIPFIAN_EXPONENT)) {
-                rank = 1;
-            } else {
-                rank = (long) (keys * Math.pow(eta * u - eta + 1, alpha));
-            }
-            drawn[i] = (int) Long.remainderUnsigned(KeyBytes.mix(Math.min(rank, keys - 1L)), keys);
-        }
+        };
     }
 
     /**

@@ -24,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 
 /**
  * Runs one row of the service workload: threads that each call the store in a closed loop, and time and check every call. They run through the
@@ -36,9 +37,7 @@ final class ServiceLoad {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private final SharedStore store;
-    private final int keys;
-    /** Null for uniform access, which is drawn on the fly so that it reaches every key. */
-    private final KeyChooser sequence;
+    private final Function<SplittableRandom, IntSupplier> choosers;
     private final SplittableRandom seeds;
     private final long warmUpNs;
     private final long durationNs;
@@ -49,10 +48,9 @@ final class ServiceLoad {
         final SharedStore store, final int keys, final KeyChooser.Distribution distribution, final long seed, final long warmUpNs,
         final long durationNs) {
         this.store = store;
-        this.keys = keys;
         this.warmUpNs = warmUpNs;
         this.durationNs = durationNs;
-        sequence = distribution == KeyChooser.Distribution.UNIFORM ? null : KeyChooser.draw(distribution, keys, seed);
+        choosers = KeyChooser.undrawn(distribution, keys);
         seeds = new SplittableRandom(seed);
     }
 
@@ -143,14 +141,14 @@ final class ServiceLoad {
         private final int putPercent;
         private final SplittableRandom random;
         private final ServiceData data;
-        private final KeyChooser chooser;
+        private final IntSupplier chooser;
 
         Caller(final boolean isScanning, final int putPercent, final long seed) {
             this.isScanning = isScanning;
             this.putPercent = putPercent;
             random = new SplittableRandom(seed);
             data = new ServiceData(random.nextLong());
-            chooser = sequence == null ? null : sequence.startingAt(random.nextInt());
+            chooser = choosers.apply(random);
         }
 
         Caller run(final CyclicBarrier ready) throws Exception {
@@ -172,7 +170,7 @@ final class ServiceLoad {
         }
 
         private long call(final SharedStore.Client client) throws Exception {
-            final int number = chooser == null ? random.nextInt(keys) : chooser.next();
+            final int number = chooser.getAsInt();
             final byte[] key = data.key(number);
             final byte[] value = putPercent > 0 && random.nextInt(100) < putPercent ? data.value(number) : null;
             final long beforeNs = System.nanoTime();
