@@ -27,6 +27,7 @@ import java.util.function.IntPredicate;
  *                                                 IDLE      free; the frame waits for the next use of the id, and may be evicted
  *                        | retired                only frozen roots can read it
  *   absent       negative: sequence | VOID        on disk, or without content
+ *                                   | TRIED       evicted at the end of its {@link Probation}
  * </pre>
  * A thread that misses reads the page itself and installs it only if the entry is still the one it saw. Absent entries never repeat, so the bytes of
  * an earlier use of the id cannot be installed. Threads that miss the same page do not wait for each other.
@@ -48,6 +49,8 @@ public final class CachedPages implements PageMemory {
     private static final long RETIRED = 8;
     private static final long ADDRESS = ~15L;
     private static final long VOID = 2;
+    private static final long TRIED = 4;
+    private static final int SEQUENCE_SHIFT = 3;
     /** Sixteen times what the hints of a page take. */
     private static final int HEAP_BYTES_PER_HINTED_PAGE = 1024;
     private static final int WARM_PAGES = 128;
@@ -145,7 +148,6 @@ public final class CachedPages implements PageMemory {
         return (entry & REFERENCED) != 0 ? entry & ADDRESS : reference(pageId);
     }
 
-    /** A page that was just read starts unreferenced, so one that is used once is the first to go. */
     private long reference(final int pageId) {
         while (true) {
             final long entry = entry(pageId);
@@ -195,13 +197,18 @@ public final class CachedPages implements PageMemory {
     }
 
     private long install(final int pageId, final long entry, final long bytes) {
-        final long frame = pool.acquire();
+        final long frame = isBackSoon(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
         UnsafeApi.copyMemory(bytes, frame, pool.pageSize);
         if (replace(pageId, entry, frame | CLEAN)) {
             return frame;
         }
         pool.giveBack(frame);
         return 0;
+    }
+
+    /** Whether a cache that kept every page it read would still have had this one. The sequence of an absent entry dates its eviction. */
+    private boolean isBackSoon(final long entry) {
+        return (entry & TRIED) != 0 && sequence.get() - ((entry & Long.MAX_VALUE) >>> SEQUENCE_SHIFT) < pool.capacityFrames();
     }
 
     @Override
@@ -459,6 +466,14 @@ public final class CachedPages implements PageMemory {
         }
     }
 
+    /** Under the pool's lock. */
+    void evictFromProbation(final int pageId, final LongArrayList unmapped) {
+        final long entry = entry(pageId);
+        if (entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absent(TRIED))) {
+            onUnmapped(entry, unmapped);
+        }
+    }
+
     private void onUnmapped(final long entry, final LongArrayList unmapped) {
         count(entry & STATE, -1);
         if ((entry & RETIRED) != 0) {
@@ -509,7 +524,7 @@ public final class CachedPages implements PageMemory {
     }
 
     private long absent(final long flags) {
-        return Long.MIN_VALUE | sequence.incrementAndGet() << 3 | flags;
+        return Long.MIN_VALUE | sequence.incrementAndGet() << SEQUENCE_SHIFT | flags;
     }
 
     /** An id that was never used has no content: a reader that lost its pin may ask for any. */

@@ -42,6 +42,7 @@ public final class FramePool {
     private final LongArrayList free = new LongArrayList();
     private LongArrayList unmapped = new LongArrayList();
     private LongArrayList waiting = new LongArrayList();
+    private Probation probation;
     private long zeroFrame;
     private int handMember;
     private int handPage;
@@ -71,6 +72,7 @@ public final class FramePool {
     public synchronized void capacityBytes(final long bytes) {
         capacity = Math.max(8, bytes / pageSize);
         reserve = Math.max(2, Math.min(capacity / 16, RESERVE_FRAMES_MAX));
+        probation = new Probation((int)reserve);
     }
 
     public long capacityBytes() {
@@ -128,6 +130,7 @@ public final class FramePool {
         unmap(member::unmapAll);
         members.remove(member);
         handPage = 0;
+        probation = new Probation((int)reserve);
         if (members.isEmpty()) {
             memory.clear();
             resident -= free.size();
@@ -154,6 +157,15 @@ public final class FramePool {
         }
         final long frame = free.isEmpty() ? grow() : free.removeAt(free.size() - 1);
         mapped++;
+        return frame;
+    }
+
+    /** As {@link #acquire}, for a page that was not needed lately. If the cache is full, that page will be among the first to go. */
+    synchronized long acquireOnProbation(final CachedPages member, final int pageId) {
+        final long frame = acquire();
+        if (mapped > capacity - reserve - BATCH_FRAMES_MAX) {
+            probation.add(member, pageId);
+        }
         return frame;
     }
 
@@ -220,13 +232,19 @@ public final class FramePool {
         return surplus;
     }
 
-    /** Moves the clock hand over the page tables. An eighth of the capacity is left to clean pages, or every descent would read branches. */
+    /**
+     * Evicts pages on probation, then moves the clock hand over the page tables. An eighth of the capacity is left to clean pages, or every descent
+     * would read branches.
+     */
     private int evict(final boolean isIdleOnly) {
         if (members.isEmpty() || !isIdleOnly && mapped - dirty.get() - retained.get() <= capacity / 8) {
             return 0;
         }
         final int wanted = isIdleOnly ? RETURN_FRAMES_MAX : (int)Math.max(1, Math.min(reserve / 4, BATCH_FRAMES_MAX));
         final int before = unmapped.size();
+        if (!isIdleOnly) {
+            probation.evict(unmapped, before + wanted);
+        }
         for (int step = 0; step < HAND_STEPS_MAX && unmapped.size() - before < wanted; step++) {
             final CachedPages member = members.get(handMember < members.size() ? handMember : 0);
             if (handPage < member.pageCount()) {
