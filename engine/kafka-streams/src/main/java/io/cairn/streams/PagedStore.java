@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -54,11 +55,13 @@ abstract class PagedStore implements StateStore {
     private static final int RECORDS_PER_LOCK = 64;
     /** Fewer are not worth waking another thread. */
     private static final int QUEUED_RECORDS_MIN = 128;
+    /** The default of {@code max.poll.interval.ms}, after which the group has given the task to another instance. */
+    private static final Duration RESTORE_WAIT_MAX = Duration.ofMinutes(5);
     private static final long ABOVE_ANY_LIMIT_BYTES = 1L << 40;
 
     private final String name;
     private final Layout layout;
-    private final RestoreQueue restores = new RestoreQueue();
+    private final RestoreQueue restores;
     private volatile StorePages pages;
     private StoreSnapshots snapshots;
     private StateStoreContext context;
@@ -72,6 +75,7 @@ abstract class PagedStore implements StateStore {
 
     PagedStore(final String name, final Layout layout) {
         this.name = name;
+        restores = new RestoreQueue(name, RESTORE_WAIT_MAX);
         this.layout = layout;
     }
 

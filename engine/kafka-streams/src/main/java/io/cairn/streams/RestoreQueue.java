@@ -1,5 +1,8 @@
 package io.cairn.streams;
 
+import org.apache.kafka.streams.errors.ProcessorStateException;
+
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -23,8 +26,15 @@ final class RestoreQueue {
 
     /** The first is being applied. */
     private final Queue<Runnable> batches = new ArrayDeque<>();
+    private final String store;
+    private final Duration waitMax;
     private volatile long added;
     private volatile long applied;
+
+    RestoreQueue(final String store, final Duration waitMax) {
+        this.store = store;
+        this.waitMax = waitMax;
+    }
 
     private static Thread newThread(final Runnable work) {
         final Thread thread = new Thread(work, "cairn-streams-restore");
@@ -74,15 +84,20 @@ final class RestoreQueue {
     /** As when waiting for the store's lock, an interrupt is kept for later. */
     private synchronized void awaitApplied(final long count) {
         boolean isInterrupted = false;
-        while (applied < count) {
+        final long deadlineNs = System.nanoTime() + waitMax.toNanos();
+        for (long leftNs = waitMax.toNanos(); applied < count && leftNs > 0; leftNs = deadlineNs - System.nanoTime()) {
             try {
-                wait();
+                TimeUnit.NANOSECONDS.timedWait(this, leftNs);
             } catch (final InterruptedException ex) {
                 isInterrupted = true;
             }
         }
         if (isInterrupted) {
             Thread.currentThread().interrupt();
+        }
+        if (applied < count) {
+            throw new ProcessorStateException(
+                "Store " + store + " has not applied its restored records within " + waitMax.toSeconds() + " s: check the disk of state.dir");
         }
     }
 }
