@@ -53,12 +53,6 @@ public final class SettingsFuzz implements FuzzTarget {
     }
 
     @Override
-    public long allocationMax(final int length) {
-        // Jazzer copies a string whenever it is compared, and the search for a comment compares at every character.
-        return 2 * ALLOCATION_BASE + (ALLOCATION_PER_BYTE + 2L * length) * length;
-    }
-
-    @Override
     public void accept(final byte[] input) {
         final int number = input.length == 0 ? 0 : input[0] & 0xFF;
         final List<ConfigKey> keys = List.copyOf(ConfigKeys.all());

@@ -16,16 +16,18 @@ final class FuzzCheck {
     private FuzzCheck() {
     }
 
-    static void accept(final FuzzTarget target, final byte[] input) {
+    /** @param allowanceBytes may be allocated beyond the target's bound. */
+    static void accept(final FuzzTarget target, final byte[] input, final long allowanceBytes) {
+        final long allocationMax = target.allocationMax(input.length) + allowanceBytes;
         final long before = THREADS.getCurrentThreadAllocatedBytes();
         target.accept(input);
         final long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
-        if (allocated > target.allocationMax(input.length)) {
+        if (allocated > allocationMax) {
             // What was loaded for the first time is allocated once; what the input causes is allocated again.
             final long again = THREADS.getCurrentThreadAllocatedBytes();
             target.accept(input);
             final long repeated = THREADS.getCurrentThreadAllocatedBytes() - again;
-            if (repeated > target.allocationMax(input.length)) {
+            if (repeated > allocationMax) {
                 throw new AssertionError(repeated + " bytes are allocated for an input of " + input.length);
             }
         }

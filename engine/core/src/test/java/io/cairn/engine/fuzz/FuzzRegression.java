@@ -56,7 +56,7 @@ public abstract class FuzzRegression {
 
     private static void check(final FuzzTarget target, final byte[] input) {
         try {
-            FuzzCheck.accept(target, input);
+            FuzzCheck.accept(target, input, 0);
         } catch (final RuntimeException | Error ex) {
             throw new AssertionError(ex + " for " + FuzzCheck.hex(input), ex);
         }

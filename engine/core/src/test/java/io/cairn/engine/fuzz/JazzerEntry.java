@@ -7,6 +7,9 @@ public final class JazzerEntry {
     /** System property with the name of the target's class. */
     static final String TARGET = "fuzz.target";
 
+    /** Jazzer's hooks allocate too: they copy both strings of every comparison, which a parser may make at each character. */
+    private static final long HOOK_BYTES = 32L << 20;
+
     private static FuzzTarget target;
 
     private JazzerEntry() {
@@ -27,6 +30,6 @@ public final class JazzerEntry {
      * @param input any bytes.
      */
     public static void fuzzerTestOneInput(final byte[] input) {
-        FuzzCheck.accept(target, input);
+        FuzzCheck.accept(target, input, HOOK_BYTES + 4L * input.length * input.length);
     }
 }
