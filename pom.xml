@@ -472,6 +472,8 @@
               </execution>
             </executions>
             <configuration>
+              <!-- On the class path: a jar that YCSB brings cannot be read as a module. -->
+              <legacyMode>true</legacyMode>
               <quiet>true</quiet>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
