@@ -65,7 +65,7 @@ public final class KeyChooser {
             return new KeyChooser(null, keys);
         }
         final int[] drawn = new int[Math.min(DRAWN_MAX, Math.max(1 << 16, Integer.highestOneBit(keys) << 1))];
-        final IntSupplier source = undrawn(distribution, keys).apply(new SplittableRandom(seed));
+        final IntSupplier source = perThread(distribution, keys).apply(new SplittableRandom(seed));
         for (int i = 0; i < drawn.length; i++) {
             drawn[i] = source.getAsInt();
         }
@@ -78,7 +78,7 @@ public final class KeyChooser {
      * @param keys number of keys, at least 1.
      * @return makes the keys of one thread from its own random numbers.
      */
-    public static Function<SplittableRandom, IntSupplier> undrawn(final Distribution distribution, final int keys) {
+    public static Function<SplittableRandom, IntSupplier> perThread(final Distribution distribution, final int keys) {
         return switch (distribution) {
             case UNIFORM -> random -> () -> random.nextInt(keys);
             case SEQUENTIAL -> random -> new KeyChooser(null, keys).startingAt(random.nextInt())::next;

@@ -14,7 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class KeyChooserTest {
     private static final int KEYS = 100_000;
 
-    private final Function<SplittableRandom, IntSupplier> choosers = KeyChooser.undrawn(KeyChooser.Distribution.ZIPFIAN, KEYS);
+    private final Function<SplittableRandom, IntSupplier> choosers = KeyChooser.perThread(KeyChooser.Distribution.ZIPFIAN, KEYS);
 
     @Test
     void shouldGiveTheHottestKeyItsShare() {

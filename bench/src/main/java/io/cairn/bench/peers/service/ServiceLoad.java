@@ -50,7 +50,7 @@ final class ServiceLoad {
         this.store = store;
         this.warmUpNs = warmUpNs;
         this.durationNs = durationNs;
-        choosers = KeyChooser.undrawn(distribution, keys);
+        choosers = KeyChooser.perThread(distribution, keys);
         seeds = new SplittableRandom(seed);
     }
 

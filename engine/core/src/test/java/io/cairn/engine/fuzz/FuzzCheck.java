@@ -16,21 +16,21 @@ final class FuzzCheck {
     private FuzzCheck() {
     }
 
-    /** @param allowanceBytes may be allocated beyond the target's bound. */
-    static void accept(final FuzzTarget target, final byte[] input, final long allowanceBytes) {
-        final long allocationMax = target.allocationMax(input.length) + allowanceBytes;
-        final long before = THREADS.getCurrentThreadAllocatedBytes();
-        target.accept(input);
-        final long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
-        if (allocated > allocationMax) {
-            // What was loaded for the first time is allocated once; what the input causes is allocated again.
-            final long again = THREADS.getCurrentThreadAllocatedBytes();
-            target.accept(input);
-            final long repeated = THREADS.getCurrentThreadAllocatedBytes() - again;
-            if (repeated > allocationMax) {
+    static void accept(final FuzzTarget target, final byte[] input) {
+        // What was loaded for the first time is allocated once; what the input causes is allocated again.
+        if (allocated(target, input) > target.allocationMax(input.length)) {
+            final long repeated = allocated(target, input);
+            if (repeated > target.allocationMax(input.length)) {
                 throw new AssertionError(repeated + " bytes are allocated for an input of " + input.length);
             }
         }
+    }
+
+    /** Runs the input. @return the bytes that this thread allocated meanwhile. */
+    static long allocated(final FuzzTarget target, final byte[] input) {
+        final long before = THREADS.getCurrentThreadAllocatedBytes();
+        target.accept(input);
+        return THREADS.getCurrentThreadAllocatedBytes() - before;
     }
 
     static String hex(final byte[] input) {

@@ -54,9 +54,9 @@ public abstract class FuzzRegression {
         }
     }
 
-    private static void check(final FuzzTarget target, final byte[] input) {
+    static void check(final FuzzTarget target, final byte[] input) {
         try {
-            FuzzCheck.accept(target, input, 0);
+            FuzzCheck.accept(target, input);
         } catch (final RuntimeException | Error ex) {
             throw new AssertionError(ex + " for " + FuzzCheck.hex(input), ex);
         }

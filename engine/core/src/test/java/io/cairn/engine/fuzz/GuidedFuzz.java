@@ -57,6 +57,13 @@ public abstract class GuidedFuzz {
             keep(type, corpus);
         }
         assertEquals(0, code, () -> "a finding: " + WORK.resolve(type.getSimpleName()));
+        try (FuzzTarget target = FuzzRegression.open(type); Stream<Path> files = Files.list(suspects(type))) {
+            files.forEach(file -> FuzzRegression.check(target, read(file)));
+        }
+    }
+
+    private static Path suspects(final Class<?> type) throws IOException {
+        return Files.createDirectories(WORK.resolve(type.getSimpleName()).resolve("suspects"));
     }
 
     private static int run(final Class<?> type, final String... arguments) throws IOException, InterruptedException {
@@ -66,6 +73,7 @@ public abstract class GuidedFuzz {
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
             .filter(flag -> flag.startsWith("--") || flag.startsWith("-Dagrona") || flag.startsWith("-Djava.net")).forEach(command::add);
         command.addAll(List.of("-Xmx256m", "-XX:MaxDirectMemorySize=256m", "-XX:+UseSerialGC", "-Dslf4j.internal.verbosity=ERROR",
+            "-D" + JazzerEntry.SUSPECTS + "=" + suspects(type),
             "-D" + JazzerEntry.TARGET + "=" + type.getName(), "-cp", System.getProperty("java.class.path"), JAZZER,
             "--target_class=" + JazzerEntry.class.getName(), "--instrumentation_includes=io.cairn.**",
             "--custom_hook_excludes=io.cairn.**", "--reproducer_path=" + WORK, "-artifact_prefix=" + WORK.resolve(type.getSimpleName()) + "/",

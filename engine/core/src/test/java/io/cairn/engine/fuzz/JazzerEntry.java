@@ -1,14 +1,18 @@
 package io.cairn.engine.fuzz;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.UUID;
+
 /**
  * What the guided fuzzer calls: the target that {@value #TARGET} names.
  */
 public final class JazzerEntry {
     /** System property with the name of the target's class. */
     static final String TARGET = "fuzz.target";
-
-    /** Jazzer's hooks allocate too: they copy both strings of every comparison, which a parser may make at each character. */
-    private static final long HOOK_BYTES = 32L << 20;
+    /** System property with the directory for inputs that exceed the allocation bound here. */
+    static final String SUSPECTS = "fuzz.suspects";
 
     private static FuzzTarget target;
 
@@ -25,11 +29,14 @@ public final class JazzerEntry {
     }
 
     /**
-     * One input.
+     * One input. Jazzer's hooks allocate too, so {@link GuidedFuzz} judges an input that exceeds the allocation bound later, without them.
      *
      * @param input any bytes.
+     * @throws IOException if such an input cannot be saved.
      */
-    public static void fuzzerTestOneInput(final byte[] input) {
-        FuzzCheck.accept(target, input, HOOK_BYTES + 4L * input.length * input.length);
+    public static void fuzzerTestOneInput(final byte[] input) throws IOException {
+        if (FuzzCheck.allocated(target, input) > target.allocationMax(input.length)) {
+            Files.write(Path.of(System.getProperty(SUSPECTS), UUID.nameUUIDFromBytes(input).toString()), input);
+        }
     }
 }
