@@ -2,6 +2,7 @@ package io.cairn.fsm;
 
 import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.page.BTree;
+import io.cairn.fsm.page.LookupBatch;
 
 /**
  * Applies a batch whole or not at all: tables, conditions and increments are checked first, and no operation can fail afterwards.
@@ -11,12 +12,15 @@ final class BatchOperations {
     private static final int ABSENT = ConditionType.ABSENT.value();
     private static final int PRESENT = ConditionType.PRESENT.value();
     private static final int EQUAL = ConditionType.EQUAL.value();
+    private static final int PREFETCHED_OPERATIONS_MIN = 4;
 
     private final UserTables tables;
     private final KeyValueOperations operations;
     private final IncrementChecker increments;
+    private final LookupBatch lookups;
 
-    BatchOperations(final UserTables tables, final KeyValueOperations operations) {
+    BatchOperations(final UserTables tables, final KeyValueOperations operations, final LookupBatch lookups) {
+        this.lookups = lookups;
         this.tables = tables;
         this.operations = operations;
         increments = new IncrementChecker(tables);
@@ -46,7 +50,11 @@ final class BatchOperations {
             return;
         }
         batch.firstOperation();
+        boolean isPrefetching = true;
         for (int i = 0; i < batch.operations(); i++) {
+            if (isPrefetching && i % LookupBatch.CAPACITY == 0) {
+                isPrefetching = prefetch(batch, batch.operations() - i);
+            }
             batch.nextOperation();
             final BTree tree = tables.tree(batch.tableId());
             if (batch.kind() == BatchReader.PUT) {
@@ -59,6 +67,21 @@ final class BatchOperations {
                 operations.deleteRange(tree, tables.readTable(batch.tableId()).cursor(), batch.key(), batch.value(), 0, entry.timestampMs());
             }
         }
+    }
+
+    /** @return false if the remaining operations are not worth prefetching. */
+    private boolean prefetch(final BatchReader batch, final int remaining) {
+        if (remaining < PREFETCHED_OPERATIONS_MIN || lookups.isFull()) {
+            return false;
+        }
+        final int position = batch.position();
+        for (int i = Math.min(remaining, LookupBatch.CAPACITY); i > 0; i--) {
+            batch.nextOperation();
+            lookups.add(tables.tree(batch.tableId()), batch.key().buffer(), batch.key().offset(), batch.key().length());
+        }
+        batch.position(position);
+        lookups.load();
+        return lookups.isScattered();
     }
 
     private void increment(final BTree tree, final BatchReader batch, final LogEntry entry, final Reply reply) {

@@ -97,6 +97,15 @@ final class BatchReader {
         reader.wrap(buffer, operationsOffset, end);
     }
 
+    int position() {
+        return reader.limit();
+    }
+
+    /** Returns to an earlier {@link #position()}. */
+    void position(final int value) {
+        reader.wrap(buffer, value, end);
+    }
+
     boolean nextCondition() {
         final int block = reader.block(conditionBlock);
         if (block < 0) {

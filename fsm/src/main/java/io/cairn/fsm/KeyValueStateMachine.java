@@ -36,6 +36,11 @@ public final class KeyValueStateMachine implements StateMachine {
     private KeyValueQueries queries;
     private KeyValueAdmission admission;
     private LookupBatch lookups;
+    /** Null unless the state is shared with one. It holds puts only while no key can expire. */
+    private WriteBuffer buffer;
+    /** Commands that were prefetched and are not applied yet. Buffering them would gain nothing. */
+    private int expectedCount;
+    private int announcedCount;
 
     @Override
     public void open(final StateMachineContext context) {
@@ -53,6 +58,12 @@ public final class KeyValueStateMachine implements StateMachine {
             expiries.evict(entry, tables);
         }
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
+        if (expectedCount > 0) {
+            expectedCount--;
+        } else if (templateId == PutDecoder.TEMPLATE_ID && tryBuffer()) {
+            return;
+        }
+        flush();
         switch (templateId) {
             case PutDecoder.TEMPLATE_ID:
                 put(entry, reply);
@@ -94,6 +105,7 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void expect(final DirectBuffer command, final int offset, final int length) {
+        announcedCount++;
         if (lookups.isFull()) {
             return;
         }
@@ -119,6 +131,8 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void prepare() {
+        expectedCount = announcedCount;
+        announcedCount = 0;
         lookups.load();
     }
 
@@ -131,6 +145,7 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void query(final DirectBuffer request, final int offset, final int length, final long logTimeMs, final Reply reply) {
+        flush();
         queries.query(request, offset, length, logTimeMs, reply);
     }
 
@@ -201,13 +216,32 @@ public final class KeyValueStateMachine implements StateMachine {
         return name.buffer().getStringWithoutLengthAscii(name.offset(), name.length());
     }
 
+    void bufferPuts(final WriteBuffer value) {
+        buffer = value;
+    }
+
+    private boolean tryBuffer() {
+        final BTree tree = buffer != null && reader.number() == 0 && expiries.isEmpty() ? tables.tree(reader.tableId()) : null;
+        if (tree == null || !buffer.accepts(reader.key(), reader.value())) {
+            return false;
+        }
+        buffer.append(reader.tableId(), tree, reader.key(), reader.value());
+        return true;
+    }
+
+    private void flush() {
+        if (buffer != null && buffer.count() > 0) {
+            buffer.flush();
+        }
+    }
+
     private void bind() {
         tables = new UserTables(context.tables());
         expiries = new ExpiryIndex(context.tables());
         operations = new KeyValueOperations(context.tables().arena(), tables, expiries);
-        batches = new BatchOperations(tables, operations);
-        queries = new KeyValueQueries(tables, context.tables().arena());
         lookups = new LookupBatch(context.tables().arena());
+        batches = new BatchOperations(tables, operations, lookups);
+        queries = new KeyValueQueries(tables, context.tables().arena());
     }
 
     private void expect(final int tableId, final Bytes key) {

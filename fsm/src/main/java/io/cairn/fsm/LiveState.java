@@ -5,14 +5,29 @@ import io.cairn.fsm.page.PageVersions;
 import io.cairn.fsm.page.Tables;
 import org.agrona.collections.Int2ObjectHashMap;
 
+import java.util.Arrays;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
 /**
  * The newest applied key-value state, readable by any number of threads without locks or pins; {@link PageVersions} has the protocol. A reader
- * takes {@link #index()}, then {@link #logTimeMs()}, then reads trees at that index.
+ * takes {@link #version()}, then {@link #logTimeMs()}, then reads the buffered puts at that version, and last the trees.
  * <p>
- * The time and the set of tables may be those of a later entry than the index. They are stored after that entry's changes, so a read that is
+ * The time and the set of tables may be those of a later entry than the version. They are stored after that entry's changes, so a read that is
  * still valid touched nothing that changed in between, and its result is that of the later entry.
  */
 public final class LiveState {
+    /** What {@link #bufferedValue} answers if the writer interfered. Compared by identity. */
+    public static final byte[] CONFLICT = new byte[0];
+
+    /** Leaves room for the versions that a flush publishes between two entries. */
+    private static final int BUFFERED_VERSION_SHIFT = Integer.numberOfTrailingZeros(2 * WriteBuffer.CAPACITY);
+
+    /** Null if puts go straight to their trees; a version is then an index. */
+    final WriteBuffer buffer;
+
+    private final int versionShift;
     private final Tables tables;
     private final PageVersions versions;
     private final OptimisticTree defaultTree;
@@ -22,9 +37,11 @@ public final class LiveState {
     private int tableCount;
     private int nextTableId;
 
-    LiveState(final Tables tables, final long index, final long timestampMs) {
+    LiveState(final Tables tables, final long index, final long timestampMs, final boolean isBuffered) {
         this.tables = tables;
-        versions = new PageVersions(tables.arena(), index);
+        versionShift = isBuffered ? BUFFERED_VERSION_SHIFT : 0;
+        versions = new PageVersions(tables.arena(), index << versionShift);
+        buffer = isBuffered ? new WriteBuffer(tables.arena(), versions) : null;
         defaultTree = OptimisticTree.of(tables.table(KeyValueStateMachine.DEFAULT_TABLE_NAME));
         logTimeMs = timestampMs;
         publishTables();
@@ -37,7 +54,7 @@ public final class LiveState {
         if (timestampMs != logTimeMs) {
             logTimeMs = timestampMs;
         }
-        versions.publish(index);
+        versions.publish(index << versionShift);
     }
 
     private void publishTables() {
@@ -52,9 +69,42 @@ public final class LiveState {
         namedTrees = trees;
     }
 
-    /** @return the last applied entry, which is the version to read at; negative once the state is closed. */
+    /** @return the last applied entry; negative once the state is closed. */
     public long index() {
+        return indexOf(version());
+    }
+
+    /** @return the version to read at; negative once the state is closed. */
+    public long version() {
         return versions.published();
+    }
+
+    /**
+     * @param version from {@link #version()}.
+     * @return the last entry that it includes.
+     */
+    public long indexOf(final long version) {
+        return version >> versionShift;
+    }
+
+    /**
+     * @param version to read at.
+     * @param tableId of a user table.
+     * @param key     to look up.
+     * @return the key's value, which does not expire; null if the tree decides; or {@link #CONFLICT}.
+     */
+    public byte[] bufferedValue(final long version, final int tableId, final byte[] key) {
+        return buffer == null ? null : buffer.value(version, tableId, key);
+    }
+
+    /**
+     * @param version  to read at.
+     * @param tableId  of a user table.
+     * @param isWanted chooses the keys.
+     * @return the keys and values that take precedence over the tree's, in ascending order; null if the writer interfered.
+     */
+    public NavigableMap<byte[], byte[]> bufferedRows(final long version, final int tableId, final Predicate<byte[]> isWanted) {
+        return buffer == null ? new TreeMap<>(Arrays::compareUnsigned) : buffer.rows(version, tableId, isWanted);
     }
 
     /** @return the log time by which keys have expired. */

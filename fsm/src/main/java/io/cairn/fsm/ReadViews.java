@@ -19,6 +19,7 @@ public final class ReadViews {
     private volatile Moment previousMoment;
     private volatile int expectedReaders;
     private volatile LiveState live;
+    private WriteBuffer buffer;
 
     /**
      * Over the tables of a state.
@@ -37,6 +38,7 @@ public final class ReadViews {
      * @return the frozen root, now the newest.
      */
     public FrozenRoot freeze(final long index, final long timestampMs) {
+        flush();
         final long epoch = tables.arena().epoch();
         previousMoment = moment;
         moment = new Moment(epoch, index, timestampMs);
@@ -81,7 +83,40 @@ public final class ReadViews {
      * @param timestampMs its log time.
      */
     public void share(final long index, final long timestampMs) {
-        live = new LiveState(tables, index, timestampMs);
+        live = new LiveState(tables, index, timestampMs, false);
+    }
+
+    /**
+     * As {@link #share(long, long)}, and lets the machine buffer its last few puts. From now on its trees may be read only through the machine,
+     * through this class, or after {@link #flush()}, and each entry must be {@link #publish published}.
+     *
+     * @param index         of the last entry applied.
+     * @param timestampMs   its log time.
+     * @param machine       over these tables.
+     * @param headroomPages that admission keeps free. Buffered puts take their pages from them, so nothing is buffered if they are too few.
+     */
+    public void share(final long index, final long timestampMs, final KeyValueStateMachine machine, final long headroomPages) {
+        final LiveState shared = new LiveState(tables, index, timestampMs, headroomPages >= 2 * WriteBuffer.PAGES_BOUND);
+        buffer = shared.buffer;
+        machine.bufferPuts(buffer);
+        live = shared;
+    }
+
+    /** @return true if puts are buffered. Applier. */
+    public boolean hasBufferedPuts() {
+        return buffer != null && buffer.count() > 0;
+    }
+
+    /** @return true if no other put can be buffered before a flush. Applier. */
+    public boolean isBufferFull() {
+        return buffer != null && buffer.count() == WriteBuffer.CAPACITY;
+    }
+
+    /** Moves buffered puts to their trees. Applier, between two entries. */
+    public void flush() {
+        if (hasBufferedPuts()) {
+            buffer.flush();
+        }
     }
 
     /**

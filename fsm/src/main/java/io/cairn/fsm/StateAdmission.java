@@ -87,6 +87,11 @@ public final class StateAdmission {
         return Math.max(16, pagesMax / 16);
     }
 
+    /** @return pages that are never handed out. */
+    public long headroomPages() {
+        return headroomPages;
+    }
+
     /**
      * Reserves pages for a command. Admitting thread.
      *

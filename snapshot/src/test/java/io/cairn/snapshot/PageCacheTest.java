@@ -260,7 +260,7 @@ class PageCacheTest {
             }
             assertTrue(roomy.usedBytes() > 7 << 20);
             tree.clear();
-            for (int second = 0; second < 12; second++) {
+            for (int second = 0; second < 20; second++) {
                 while (arena.tidy() + store.doWork(TimeUnit.SECONDS.toNanos(second)) > 0) {
                     continue;
                 }

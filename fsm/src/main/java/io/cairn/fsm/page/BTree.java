@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -22,9 +23,14 @@ public final class BTree {
 
     /** Pages that are freed at once after subtrees were detached: all of them, for a small range. */
     private static final int DROP_STEPS = 64;
+    private static final Outlined<BTree> PUT = (tree, unused) -> tree.putLoaded() ? 1 : 0;
+    private static final Outlined<BTree> DESCEND = (tree, unused) -> tree.descend();
+    private static final Outlined<BTree> REINSERT = BTree::reinsert;
 
     /** Null unless other threads read this tree. */
     OptimisticTree optimistic;
+    /** The batch that last prefetched keys of this tree; null if none did. */
+    LookupBatch lookups;
 
     private final PageArena arena;
     private final PageEditor editor;
@@ -92,29 +98,30 @@ public final class BTree {
         final int valueLength) {
         key.load(keyBuffer, keyOffset, keyLength);
         checkValue(valueBuffer, valueOffset, valueLength);
+        pending.wrap(valueBuffer, valueOffset, valueLength);
         final int guard = arena.enter();
         try {
-            final int index;
-            if (root.pageId == NULL_PAGE) {
-                shape.plant();
-                index = ~0;
-            } else {
-                index = find();
-                root.pageId = path.makeCurrent();
-            }
-            final Object valueBase = valueBuffer.byteArray();
-            final long valueAddress = valueBuffer.addressOffset() + valueOffset;
-            if (index >= 0) {
-                replace(index, valueBase, valueAddress, valueLength);
-                changed(size);
-                return false;
-            }
-            insert(~index, valueBase, valueAddress, valueLength);
-            changed(size + 1);
-            return true;
+            return Outlined.call(PUT, this, 0) != 0;
         } finally {
+            pending.release();
             arena.exit(guard);
         }
+    }
+
+    private boolean putLoaded() {
+        final int index;
+        if (root.pageId == NULL_PAGE) {
+            shape.plant();
+            index = ~0;
+        } else {
+            index = find();
+            root.pageId = path.makeCurrent();
+        }
+        if (index < 0 || !overwrite(index)) {
+            Outlined.call(REINSERT, this, index);
+        }
+        changed(index < 0 ? size + 1 : size);
+        return index < 0;
     }
 
     /**
@@ -149,9 +156,11 @@ public final class BTree {
                 root.pageId = path.makeCurrent();
             }
             final int index = SlottedPage.count(path.pages[path.leafDepth]);
-            insert(index, valueBuffer.byteArray(), valueBuffer.addressOffset() + valueOffset, valueLength);
+            pending.wrap(valueBuffer, valueOffset, valueLength);
+            Outlined.call(REINSERT, this, ~index);
             changed(size + 1);
         } finally {
+            pending.release();
             arena.exit(guard);
         }
     }
@@ -301,43 +310,53 @@ public final class BTree {
         return arena;
     }
 
+    TreeRoot root() {
+        return root;
+    }
+
     int rootPageId() {
         return root.pageId;
     }
 
-    private void insert(final int index, final Object valueBase, final long valueAddress, final int valueLength) {
-        LongKeys.store(arena, key);
-        pending.prepare(key.length, valueBase, valueAddress, valueLength);
-        path.addEntries(1);
-        if (shape.insert(index, key, pending) && LeafValues.isShared(pending.field)) {
-            SharedPages.pack(arena, path.pages[path.leafDepth]);
-        }
-    }
-
-    private void replace(final int index, final Object valueBase, final long valueAddress, final int valueLength) {
+    /** @return false if the pending value does not fit where the old one is. */
+    private boolean overwrite(final int index) {
         final long leaf = path.pages[path.leafDepth];
         final long slot = SlottedPage.slot(leaf, index);
         final int old = SlottedPage.value(slot);
-        if (old >= valueLength) {
-            Bytes.copy(valueBase, valueAddress, null, SlottedPage.valueAddress(leaf, slot), valueLength);
-            if (old > valueLength) {
-                SlottedPage.value(slot, valueLength);
-                editor.addDead(leaf, old - valueLength);
-                if (mergeIfSparse(leaf)) {
-                    return;
-                }
+        if (old < pending.length) {
+            return false;
+        }
+        pending.copyTo(SlottedPage.valueAddress(leaf, slot));
+        if (old > pending.length) {
+            SlottedPage.value(slot, pending.length);
+            editor.addDead(leaf, old - pending.length);
+            if (mergeIfSparse(leaf)) {
+                return true;
             }
-            overwriteVersion = root.version + 1;
-            overwriteIndex = index;
-            return;
         }
-        if (key.isLong()) {
-            // The stored form keeps its chain.
-            SlottedPage.copyKey(leaf, index, key);
+        overwriteVersion = root.version + 1;
+        overwriteIndex = index;
+        return true;
+    }
+
+    /** Inserts the key and the pending value, in place of the key's entry if it was found. @param found as {@link SlottedPage#search}. */
+    private long reinsert(final int found) {
+        final long leaf = path.pages[path.leafDepth];
+        final int index = found < 0 ? ~found : found;
+        final int old = found < 0 ? 0 : SlottedPage.value(SlottedPage.slot(leaf, index));
+        boolean wasShared = false;
+        if (found < 0) {
+            LongKeys.store(arena, key);
+            path.addEntries(1);
+        } else {
+            if (key.isLong()) {
+                // The stored form keeps its chain.
+                SlottedPage.copyKey(leaf, index, key);
+            }
+            wasShared = old < 0 && LeafValues.retire(arena, leaf, index, index + 1);
+            editor.remove(leaf, index, 1);
         }
-        final boolean wasShared = old < 0 && LeafValues.retire(arena, leaf, index, index + 1);
-        editor.remove(leaf, index, 1);
-        pending.prepare(key.length, valueBase, valueAddress, valueLength);
+        pending.prepare(key.length);
         if (shape.insert(index, key, pending)) {
             if (wasShared || LeafValues.isShared(pending.field)) {
                 SharedPages.pack(arena, leaf);
@@ -346,6 +365,7 @@ public final class BTree {
                 mergeIfSparse(leaf);
             }
         }
+        return 0;
     }
 
     /** @return true when the path may no longer lead to the leaf. */
@@ -431,11 +451,21 @@ public final class BTree {
 
     /** Go down to the leaf that covers the key. @return as {@link SlottedPage#search}. */
     private int find() {
-        // Keys that are overwritten in order, as the replies of a session are, need no descent. Only pages of this epoch keep their addresses.
-        if (overwriteVersion == root.version && cataloguedEpoch == arena.epoch() &&
-            SlottedPage.holds(path.pages[path.leafDepth], overwriteIndex + 1, key)) {
-            return overwriteIndex + 1;
+        final long route = lookups == null ? LookupBatch.NO_ROUTE : lookups.takeRoute(key);
+        long leaf = 0;
+        int slot = 0;
+        if (route != LookupBatch.NO_ROUTE) {
+            leaf = path.follow(root.pageId, route);
+            slot = LookupBatch.slotAt(route, 0);
+        } else if (overwriteVersion == root.version && cataloguedEpoch == arena.epoch()) {
+            // Keys that are overwritten in order, as the replies of a session are, need no descent. Only pages of this epoch keep their addresses.
+            leaf = path.pages[path.leafDepth];
+            slot = overwriteIndex + 1;
         }
+        return leaf != 0 && SlottedPage.holds(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, 0);
+    }
+
+    private int descend() {
         final long leaf = path.descend(root.pageId, key);
         return search.search(leaf, path.pageIds[path.leafDepth], key);
     }

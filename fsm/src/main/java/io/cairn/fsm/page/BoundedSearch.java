@@ -32,7 +32,7 @@ final class BoundedSearch {
         if (count <= first) {
             return ~first;
         }
-        final int prefix = Math.min(SlottedPage.prefixLength(page), pageSize);
+        final int prefix = Math.min(SlottedPage.prefixLength(page), pageSize - HEADER_LENGTH);
         if (prefix != 0) {
             final int order = Bytes.compare(page + pageSize - prefix, prefix, key, 0, Math.min(prefix, key.length));
             if (order != 0) {
@@ -70,7 +70,7 @@ final class BoundedSearch {
         if (slotTail <= 0 || keyTail <= 0) {
             return slotTail - keyTail;
         }
-        final int offset = Math.min(SlottedPage.heapOffset(slot), pageSize);
+        final int offset = Math.max(HEADER_LENGTH, Math.min(SlottedPage.heapOffset(slot), pageSize));
         return Bytes.compare(page + offset, Math.min(slotTail, pageSize - offset), key, prefix + Long.BYTES, keyTail);
     }
 

@@ -5,54 +5,37 @@ import org.agrona.UnsafeApi;
 
 /**
  * Moves and compares short runs of raw memory. A base of null means that the address is absolute; otherwise it is an array with the
- * address relative to it, as in Unsafe. Nothing is read or written outside the lengths given.
+ * address relative to it, as in Unsafe. Nothing is written outside the lengths given. These methods are inlined in many places, so
+ * they have as few loops as possible.
  */
 final class Bytes {
     static final long ARRAY_BASE = UnsafeApi.arrayBaseOffset(byte[].class);
-    private static final int SHORT_COPY_MAX = 192;
 
     private Bytes() {
     }
 
-    /**
-     * Copy between regions that do not overlap. Short runs go by words: a call of the general routine costs more than the copy.
-     */
+    /** Copy between regions that do not overlap. */
     static void copy(final Object srcBase, final long src, final Object dstBase, final long dst, final int length) {
-        if (length > SHORT_COPY_MAX) {
-            UnsafeApi.copyMemory(srcBase, src, dstBase, dst, length);
-        } else if (length >= 8) {
-            final int last = length - 8;
-            for (int i = 0; i < last; i += 8) {
-                UnsafeApi.putLong(dstBase, dst + i, UnsafeApi.getLong(srcBase, src + i));
-            }
-            UnsafeApi.putLong(dstBase, dst + last, UnsafeApi.getLong(srcBase, src + last));
-        } else {
-            for (int i = 0; i < length; i++) {
-                UnsafeApi.putByte(dstBase, dst + i, UnsafeApi.getByte(srcBase, src + i));
-            }
-        }
+        UnsafeApi.copyMemory(srcBase, src, dstBase, dst, length);
     }
 
     /**
-     * Compare off-heap bytes with bytes of an array as unsigned numbers, the shorter run first when it is a prefix of the other.
+     * Compare bytes of a page with bytes of an array as unsigned numbers, the shorter run first when it is a prefix of the other. Loads up to eight
+     * bytes before each run, which belong to the page's header or the array's.
      */
     static int compare(final long address, final int length, final byte[] array, final int arrayOffset, final int arrayLength) {
         final int common = Math.min(length, arrayLength);
         final long base = ARRAY_BASE + arrayOffset;
-        int i = 0;
-        for (; i + 8 <= common; i += 8) {
-            final long a = UnsafeApi.getLong(address + i);
-            final long b = UnsafeApi.getLong(array, base + i);
+        int done = 0;
+        while (done < common) {
+            final int end = Math.min(done + Long.BYTES, common);
+            final int unusedBits = Long.SIZE - (end - done) * Byte.SIZE;
+            final long a = UnsafeApi.getLong(address + end - Long.BYTES) >>> unusedBits;
+            final long b = UnsafeApi.getLong(array, base + end - Long.BYTES) >>> unusedBits;
             if (a != b) {
-                return Long.compareUnsigned(Long.reverseBytes(a), Long.reverseBytes(b));
+                return Long.reverseBytes(a) + Long.MIN_VALUE < Long.reverseBytes(b) + Long.MIN_VALUE ? -1 : 1;
             }
-        }
-        for (; i < common; i++) {
-            final int a = UnsafeApi.getByte(address + i) & 0xFF;
-            final int b = UnsafeApi.getByte(array, base + i) & 0xFF;
-            if (a != b) {
-                return a - b;
-            }
+            done = end;
         }
         return length - arrayLength;
     }

@@ -1,22 +1,27 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * Loads what the next few operations of a state's trees will look at, all at once: the leaves of their keys, then the entries. An operation of a
- * state larger than the cache waits for memory twice, one time after the other; those of a batch wait together. Nothing is changed and nothing
- * of it is remembered, so the operations that follow are the same with and without it. Nothing is allocated. One thread: the writer,
- * or whoever reads the pinned trees.
+ * Prefetches what the next few operations of a state's trees will look at. One descent of a large tree waits for memory at each level, one time
+ * after the other. A batch descends level by level with all its keys, so that their cache misses overlap (group prefetching: Chen, Ailamaki,
+ * Gibbons and Mowry, ICDE 2004).
+ * <p>
+ * It remembers the slots that each descent took, as a hint for the put that follows. The tree checks the hint, so the operations have the same
+ * effects with and without a batch. Nothing is allocated. One thread: the writer, or whoever reads the pinned trees.
  */
 public final class LookupBatch {
-    /**
-     * Keys of a batch. More of them at once gain nothing: the nearest cache of usual processors has eight places for lines at the same offset of
-     * different pages.
-     */
-    public static final int CAPACITY = 8;
+    /** Keys of a batch. */
+    public static final int CAPACITY = 16;
+
+    /** A route is the slot taken at each level, the leaf's in the lowest bits. */
+    static final int ROUTE_BITS = 12;
+    static final int ROUTE_LEVELS = 5;
+    static final long NO_ROUTE = -1;
 
     /** A state that fits a core's own cache is not waited for. */
     private static final long STATE_LENGTH_MIN = 512 * 1024;
@@ -24,17 +29,29 @@ public final class LookupBatch {
     private static final int LINE_LENGTH = 64;
     /** Bytes of an entry that are loaded: the end of a usual key, and a usual value. */
     private static final int ENTRY_LENGTH = 2 * LINE_LENGTH;
+    private static final Outlined<LookupBatch> DESCEND = LookupBatch::descend;
+    private static final Outlined<LookupBatch> TOUCH = (batch, unused) -> batch.touch();
 
     private final PageArena arena;
+    private final int pageSize;
     private final boolean touching;
     private final int livePagesMin;
     private final KeyBuffer[] keys = new KeyBuffer[CAPACITY + 1];
-    private final int[] leafIds = new int[CAPACITY];
-    private final long[] leaves = new long[CAPACITY];
-    private final long[] entries = new long[CAPACITY];
+    private final TreeRoot[] roots = new TreeRoot[CAPACITY + 1];
+    /** {@link PageArena#NULL_PAGE} for a key of an empty tree. */
+    private final int[] pageIds = new int[CAPACITY + 1];
+    /** Valid inside a guard; 0 for a leaf that is on disk. */
+    private final long[] pages = new long[CAPACITY + 1];
+    private final int[] levels = new int[CAPACITY + 1];
+    private final long[] routes = new long[CAPACITY + 1];
+    private final long[] hashes = new long[CAPACITY];
     private int count;
+    /** The keys from the first to before the second have routes that were not asked for yet. */
+    private int nextRoute;
+    private int routeCount;
     /** A leaf of this batch is on disk, so more keys are worth looking at. */
     private boolean isReading;
+    private boolean isScattered;
     private long touched;
 
     /**
@@ -47,9 +64,10 @@ public final class LookupBatch {
     LookupBatch(final PageArena arena, final int livePagesMin) {
         this.arena = arena;
         this.livePagesMin = livePagesMin;
-        touching = SlottedPage.hasTouchedLength(arena.pageSize());
+        pageSize = arena.pageSize();
+        touching = SlottedPage.hasTouchedLength(pageSize);
         for (int i = 0; i < keys.length; i++) {
-            keys[i] = new KeyBuffer(PageDescriptor.keyLengthMax(arena.pageSize()));
+            keys[i] = new KeyBuffer(PageDescriptor.keyLengthMax(pageSize));
         }
     }
 
@@ -67,7 +85,10 @@ public final class LookupBatch {
      * @param keyLength of the key.
      */
     public void add(final BTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
-        add(tree.rootPageId(), keyBuffer, keyOffset, keyLength);
+        if (tree.lookups != this) {
+            tree.lookups = this;
+        }
+        add(tree.root(), keyBuffer, keyOffset, keyLength);
     }
 
     /**
@@ -79,76 +100,159 @@ public final class LookupBatch {
      * @param keyLength of the key.
      */
     public void add(final ReadTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
-        add(tree.rootPageId(), keyBuffer, keyOffset, keyLength);
+        add(tree.root(), keyBuffer, keyOffset, keyLength);
     }
 
-    private void add(final int rootPageId, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
-        if (isFull() || keyLength > PageDescriptor.keyLengthMax(arena.pageSize()) || rootPageId == NULL_PAGE) {
+    private void add(final TreeRoot root, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
+        if (isFull() || keyLength > PageDescriptor.keyLengthMax(pageSize)) {
             return;
         }
-        final KeyBuffer key = keys[count];
-        key.load(keyBuffer, keyOffset, keyLength);
-        final int guard = arena.enter();
-        try {
-            // Branches are few and stay in the cache: only the leaf is waited for.
-            int pageId = rootPageId;
-            for (int level = PageDescriptor.level(arena.address(pageId)); level > 0; level--) {
-                final long page = arena.address(pageId);
-                pageId = SlottedPage.child(page, SlottedPage.childIndex(page, key));
-            }
-            if (arena.addressIfCached(pageId) == 0) {
-                isReading = true;
-                arena.memory().prefetch(pageId);
-            } else if (count < CAPACITY) {
-                leafIds[count++] = pageId;
-            }
-        } finally {
-            arena.exit(guard);
+        routeCount = 0;
+        keys[count].load(keyBuffer, keyOffset, keyLength);
+        if (roots[count] != root) {
+            roots[count] = root;
+        }
+        if (count == CAPACITY) {
+            Outlined.call(DESCEND, this, CAPACITY);
+        } else if (++count == CAPACITY) {
+            Outlined.call(DESCEND, this, 0);
         }
     }
 
-    /** Load what the keys added since the last time need, and forget them. */
+    /** Load what the keys added since the last time need. */
     public void load() {
-        final int guard = arena.enter();
-        try {
-            keepCached();
-            touch();
-        } finally {
-            arena.exit(guard);
+        if (count < CAPACITY) {
+            Outlined.call(DESCEND, this, 0);
         }
-    }
-
-    /** Leaves that were evicted meanwhile leave the batch. */
-    private void keepCached() {
-        int kept = 0;
-        for (int i = 0; i < count; i++) {
-            final long leaf = arena.addressIfCached(leafIds[i]);
-            if (leaf != 0) {
-                final KeyBuffer key = keys[i];
-                keys[i] = keys[kept];
-                keys[kept] = key;
-                leaves[kept++] = leaf;
-            }
-        }
-        count = kept;
+        Outlined.call(TOUCH, this, 0);
+        nextRoute = 0;
+        routeCount = count;
+        count = 0;
         isReading = false;
     }
 
-    private void touch() {
+    /** @return false if most keys of the last load were in the leaf of the key before them, so that loading gained nothing. */
+    public boolean isScattered() {
+        return isScattered;
+    }
+
+    /** @return the route of a key of the last load, or {@link #NO_ROUTE}. Keys are asked for in the order of their adding, and may be skipped. */
+    long takeRoute(final KeyBuffer key) {
+        final long hash = LeafHints.hash(key);
+        for (int i = nextRoute; i < routeCount; i++) {
+            if (hashes[i] == hash) {
+                nextRoute = i + 1;
+                return routes[i];
+            }
+        }
+        return NO_ROUTE;
+    }
+
+    static int slotAt(final long route, final int level) {
+        return (int)(route >>> level * ROUTE_BITS) & (1 << ROUTE_BITS) - 1;
+    }
+
+    /** Finds the leaves of all keys, or of the one beyond the capacity, and has those on disk read ahead. */
+    private long descend(final int from) {
+        final int to = from == CAPACITY ? CAPACITY + 1 : count;
+        final int guard = arena.enter();
+        try {
+            int height = 0;
+            for (int i = from; i < to; i++) {
+                pageIds[i] = roots[i].pageId;
+                pages[i] = pageIds[i] == NULL_PAGE ? 0 : arena.address(pageIds[i]);
+                levels[i] = pages[i] == 0 ? 0 : PageDescriptor.level(pages[i]);
+                routes[i] = levels[i] < ROUTE_LEVELS ? 0 : NO_ROUTE;
+                height = Math.max(height, levels[i]);
+            }
+            for (int level = height; level > 0; level--) {
+                chooseChildren(from, to, level);
+                if (level > 1) {
+                    touchBranches(from, to, level - 1);
+                }
+            }
+            for (int i = from; i < to; i++) {
+                if (pageIds[i] != NULL_PAGE && arena.addressIfCached(pageIds[i]) == 0) {
+                    isReading = true;
+                    arena.memory().prefetch(pageIds[i]);
+                }
+            }
+        } finally {
+            arena.exit(guard);
+        }
+        return 0;
+    }
+
+    private long touch() {
+        final int guard = arena.enter();
+        try {
+            touchLeaves();
+            touchEntries();
+        } finally {
+            arena.exit(guard);
+        }
+        return 0;
+    }
+
+    private void chooseChildren(final int from, final int to, final int level) {
+        for (int i = from; i < to; i++) {
+            if (levels[i] == level) {
+                final int index = SlottedPage.childIndex(pages[i], keys[i]);
+                routes[i] |= (long)index << level * ROUTE_BITS;
+                pageIds[i] = SlottedPage.child(pages[i], index);
+                levels[i]--;
+            }
+        }
+    }
+
+    /** Each loop is short and has no branch that depends on what it loads, so that the processor runs ahead through it. */
+    private void touchBranches(final int from, final int to, final int level) {
+        for (int i = from; i < to; i++) {
+            if (levels[i] == level) {
+                pages[i] = arena.address(pageIds[i]);
+            }
+        }
+        if (level == 1) {
+            long sum = 0;
+            for (int i = from; i < to; i++) {
+                sum += levels[i] == level ? SlottedPage.prefetchBranch(pages[i], pageSize) : 0;
+            }
+            for (int i = from; i < to; i++) {
+                sum += levels[i] == level ? SlottedPage.prefetchBlock(pages[i], keys[i], pageSize) : 0;
+            }
+            touched = sum;
+        }
+    }
+
+    private void touchLeaves() {
+        int moves = 0;
+        for (int i = 0; i < count; i++) {
+            pages[i] = pageIds[i] == NULL_PAGE ? 0 : arena.addressIfCached(pageIds[i]);
+            moves += i > 0 && pageIds[i] != pageIds[i - 1] ? 1 : 0;
+        }
+        isScattered = moves > count / 2;
         long sum = 0;
         for (int i = 0; i < count; i++) {
-            sum ^= SlottedPage.touchSlots(leaves[i]);
+            sum += pages[i] == 0 ? 0 : SlottedPage.prefetch(pages[i], pageSize);
         }
-        final int pageSize = arena.pageSize();
+        touched = sum;
+    }
+
+    private void touchEntries() {
         for (int i = 0; i < count; i++) {
-            entries[i] = leaves[i] + Math.min(SlottedPage.probableOffset(leaves[i], keys[i], pageSize), pageSize - ENTRY_LENGTH);
+            hashes[i] = LeafHints.hash(keys[i]);
+            if (pages[i] != 0) {
+                final int index = SlottedPage.probableIndex(pages[i], keys[i], pageSize);
+                routes[i] |= index;
+                pages[i] += Math.min(SlottedPage.heapOffset(SlottedPage.slot(pages[i], index)), pageSize - ENTRY_LENGTH);
+            }
         }
+        long sum = 0;
         for (int i = 0; i < count; i++) {
-            final int prefixOffset = (int)(SlottedPage.prefixAddress(leaves[i]) - leaves[i]);
-            sum ^= UnsafeApi.getLong(entries[i]) ^ UnsafeApi.getLong(entries[i] + LINE_LENGTH) ^
-                UnsafeApi.getLong(entries[i] + ENTRY_LENGTH - Long.BYTES) ^ UnsafeApi.getByte(leaves[i] + Math.min(prefixOffset, pageSize - 1));
+            final long entry = pages[i];
+            sum += entry == 0 ? 0 :
+                UnsafeApi.getLong(entry) + UnsafeApi.getLong(entry + LINE_LENGTH) + UnsafeApi.getLong(entry + ENTRY_LENGTH - Long.BYTES);
         }
-        count = 0;
         touched = sum;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.UnsafeApi;
 
 import java.lang.invoke.MethodHandles;
@@ -24,6 +25,9 @@ public final class PageArena implements AutoCloseable {
     private static final int TIDY_DROP_STEPS = 16;
     private static final int TIDY_RECLAIM_STEPS = 256;
     private static final int[] NO_PAGES = {};
+    private static final Outlined<PageArena> COPY = PageArena::copyPage;
+    private static final Outlined<PageArena> RETIRE = PageArena::retirePage;
+    private static final Outlined<PageArena> TAKE = (arena, unused) -> arena.take();
     private static final VarHandle AVAILABLE;
 
     static {
@@ -348,7 +352,7 @@ public final class PageArena implements AutoCloseable {
      * Take a page for the current epoch, with an empty header.
      */
     int allocate(final int type, final int level) {
-        final int pageId = take();
+        final int pageId = (int)Outlined.call(TAKE, this, 0);
         final long page = address(pageId);
         UnsafeApi.putLong(page + PageDescriptor.EPOCH_OFFSET, epoch);
         UnsafeApi.putLong(page + PageDescriptor.PAGE_ID_OFFSET, pageId | (long)type << 32 | (long)level << 40);
@@ -359,6 +363,10 @@ public final class PageArena implements AutoCloseable {
 
     /** Copy a page of an older epoch to one of the current epoch, and retire it. A page that no root can read keeps its id, not its address. */
     int copy(final int pageId) {
+        return (int)Outlined.call(COPY, this, pageId);
+    }
+
+    private int copyPage(final int pageId) {
         final long original = address(pageId);
         PageStateException.check(!isCurrent(original) && PageDescriptor.pageId(original) == pageId, "the page is not one to be copied");
         if (!reclaimer.isShared(PageDescriptor.epoch(original))) {
@@ -367,7 +375,7 @@ public final class PageArena implements AutoCloseable {
             lists.born(pageId, epoch);
             return pageId;
         }
-        final int copyId = take();
+        final int copyId = (int)Outlined.call(TAKE, this, 0);
         final long copy = address(copyId);
         UnsafeApi.copyMemory(original, copy, pageSize);
         PageDescriptor.epoch(copy, epoch);
@@ -379,6 +387,10 @@ public final class PageArena implements AutoCloseable {
 
     /** Give up a live page: at once if no frozen root has it, else when none that has it can be read. */
     void retire(final int pageId) {
+        Outlined.call(RETIRE, this, pageId);
+    }
+
+    private long retirePage(final int pageId) {
         final long birth = lists.birth(pageId);
         PageStateException.check(lists.isAlive(pageId, epoch), "the page to retire is not live");
         livePages--;
@@ -390,6 +402,7 @@ public final class PageArena implements AutoCloseable {
             memory.retire(pageId);
             reclaimer.add(pageId);
         }
+        return 0;
     }
 
     /** Give up a page and all below it, little by little. */

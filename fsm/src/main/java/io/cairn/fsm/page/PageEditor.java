@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
@@ -36,7 +37,8 @@ import static io.cairn.fsm.page.SlottedPage.value;
 final class PageEditor {
     /** A prefix is worth its keep from this many bytes on. */
     private static final int PREFIX_LENGTH_MIN = 4;
-    private static final int SHORT_MOVE_MAX = 256;
+    private static final Outlined<PageEditor> LAY_OUT = PageEditor::layOutChosen;
+    private static final Outlined<PageEditor> APPEND = PageEditor::appendFrom;
 
     final PageFormat format = new PageFormat();
 
@@ -45,6 +47,11 @@ final class PageEditor {
     private final long scratch;
     private final KeyBuffer firstKey;
     private final KeyBuffer lastKey;
+    /** Arguments of the outlined steps. */
+    private long chosenPage;
+    private long appendSource;
+    private long appendTarget;
+    private int appendEnd;
 
     PageEditor(final int pageSize) {
         this.pageSize = pageSize;
@@ -93,7 +100,7 @@ final class PageEditor {
         final int count = count(page);
         PageStateException.check(HEADER_LENGTH + (count + 1) * SLOT_LENGTH <= top && index <= count, "no room was prepared");
         final long slot = slot(page, index);
-        moveUp(slot, (count - index) << 4);
+        UnsafeApi.copyMemory(slot, slot + SLOT_LENGTH, (count - index) << 4);
         writeSlot(slot, key.head(prefix), top, suffix, value);
         Bytes.copy(key.bytes, Bytes.ARRAY_BASE + prefix + 8, null, page + top, tail);
         header(page, count + 1, top, deadBytes(page));
@@ -159,10 +166,20 @@ final class PageEditor {
 
     /** Append slots of one page to another, whatever their prefixes; the target's prefix must be one that the keys have. */
     void append(final long source, final int from, final int to, final long target) {
+        appendSource = source;
+        appendTarget = target;
+        appendEnd = to;
+        Outlined.call(APPEND, this, from);
+    }
+
+    private long appendFrom(final int from) {
+        final long source = appendSource;
+        final long target = appendTarget;
+        final int to = appendEnd;
         final boolean leaf = isLeaf(source);
         if (prefixLength(source) == prefixLength(target)) {
             appendSamePrefix(source, from, to, leaf, target);
-            return;
+            return 0;
         }
         for (int i = from; i < to; i++) {
             final long slot = slot(source, i);
@@ -175,6 +192,7 @@ final class PageEditor {
                 Bytes.copy(null, SlottedPage.valueAddress(source, slot), null, inline, inlineBytes);
             }
         }
+        return 0;
     }
 
     private void appendSamePrefix(final long source, final int from, final int to, final boolean leaf, final long target) {
@@ -291,6 +309,12 @@ final class PageEditor {
 
     /** Lay a page out afresh, with a prefix that all its keys have. */
     private void layOut(final long page, final int prefix) {
+        chosenPage = page;
+        Outlined.call(LAY_OUT, this, prefix);
+    }
+
+    private long layOutChosen(final int prefix) {
+        final long page = chosenPage;
         final int count = count(page);
         copyToScratch(page);
         if (prefix == prefixLength(page)) {
@@ -303,6 +327,7 @@ final class PageEditor {
             setPrefix(page, firstKey, count > first ? prefix : 0);
         }
         append(scratch, 0, count, page);
+        return 0;
     }
 
     private void setPrefix(final long page, final KeyBuffer key, final int prefix) {
@@ -354,16 +379,5 @@ final class PageEditor {
         UnsafeApi.putShort(page + COUNT_OFFSET, (short)count);
         UnsafeApi.putShort(page + HEAP_TOP_OFFSET, (short)heapTop);
         UnsafeApi.putShort(page + DEAD_BYTES_OFFSET, (short)deadBytes);
-    }
-
-    /** Move a run of slots up by one slot; runs overlap. */
-    private static void moveUp(final long slot, final int length) {
-        if (length > SHORT_MOVE_MAX) {
-            UnsafeApi.copyMemory(slot, slot + SLOT_LENGTH, length);
-        } else {
-            for (int i = length - 8; i >= 0; i -= 8) {
-                UnsafeApi.putLong(slot + SLOT_LENGTH + i, UnsafeApi.getLong(slot + i));
-            }
-        }
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.fsm.page;
 
-import java.lang.invoke.MethodHandles;
+import org.agrona.UnsafeApi;
+
 import java.lang.invoke.VarHandle;
 
 /**
@@ -30,7 +31,7 @@ public final class PageVersions {
     /** Keeps the published version on a cache line of its own. */
     private static final int PADDING = 16;
     private static final int PUBLISHED = STAMP_COUNT + PADDING;
-    private static final VarHandle CELL = MethodHandles.arrayElementVarHandle(long[].class);
+    private static final long CELLS_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
 
     private final long[] cells = new long[PUBLISHED + PADDING];
 
@@ -51,12 +52,12 @@ public final class PageVersions {
      * @param version greater than the last one.
      */
     public void publish(final long version) {
-        CELL.setRelease(cells, PUBLISHED, version);
+        UnsafeApi.putLongRelease(cells, offset(PUBLISHED), version);
     }
 
     /** @return the version to read at, or {@link #CLOSED}. Any thread. */
     public long published() {
-        return (long)CELL.getAcquire(cells, PUBLISHED);
+        return UnsafeApi.getLongAcquire(cells, offset(PUBLISHED));
     }
 
     long pending() {
@@ -64,28 +65,32 @@ public final class PageVersions {
     }
 
     void beforeChange(final int pageId) {
-        CELL.setOpaque(cells, pageId & STAMP_COUNT - 1, pending());
+        UnsafeApi.putLongOpaque(cells, offset(pageId & STAMP_COUNT - 1), pending());
         VarHandle.storeStoreFence();
     }
 
     /** Between changes the published version does not contain the page, and no newer one may come soon: only older readers must retry. */
     void beforeFree(final int pageId, final boolean isBetweenChanges) {
         final int cell = pageId & STAMP_COUNT - 1;
-        CELL.setOpaque(cells, cell, Math.max(cells[cell], isBetweenChanges ? cells[PUBLISHED] : pending()));
+        UnsafeApi.putLongOpaque(cells, offset(cell), Math.max(cells[cell], isBetweenChanges ? cells[PUBLISHED] : pending()));
         VarHandle.storeStoreFence();
     }
 
     /** Any thread: whether the bytes that were loaded from the page before this call belong to the version. */
     boolean isUnchanged(final int pageId, final long version) {
         VarHandle.loadLoadFence();
-        return (long)CELL.getOpaque(cells, pageId & STAMP_COUNT - 1) <= version;
+        return UnsafeApi.getLongOpaque(cells, offset(pageId & STAMP_COUNT - 1)) <= version;
     }
 
     /** Freeing the memory turns every page into zeros, which is a change like any other. */
     void close() {
         for (int i = 0; i < STAMP_COUNT; i++) {
-            CELL.setOpaque(cells, i, Long.MAX_VALUE);
+            UnsafeApi.putLongOpaque(cells, offset(i), Long.MAX_VALUE);
         }
-        CELL.setVolatile(cells, PUBLISHED, CLOSED);
+        UnsafeApi.putLongVolatile(cells, offset(PUBLISHED), CLOSED);
+    }
+
+    private static long offset(final int cell) {
+        return CELLS_OFFSET + (long)cell * Long.BYTES;
     }
 }

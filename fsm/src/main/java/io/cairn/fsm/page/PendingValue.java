@@ -1,5 +1,7 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
+import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
 import static io.cairn.fsm.page.LeafValues.SPLIT_HEADER_LENGTH;
@@ -10,9 +12,12 @@ import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
  * room. Owner: the tree it belongs to.
  */
 final class PendingValue {
+    private static final Outlined<PendingValue> PREPARE_LARGE = PendingValue::prepareLarge;
+
     /** The value field of the slot. */
     int field;
     int inlineLength;
+    int length;
 
     private final PageArena arena;
     private final int pieceLength;
@@ -39,18 +44,31 @@ final class PendingValue {
         sharedRestMin = pieceLength * 3 / 32;
     }
 
-    /** Takes a value for a key whose stored form has a length. */
-    void prepare(final int keyLength, final Object valueBase, final long valueAddress, final int length) {
-        base = valueBase;
-        address = valueAddress;
+    void wrap(final DirectBuffer buffer, final int offset, final int valueLength) {
+        base = buffer.byteArray();
+        address = buffer.addressOffset() + offset;
+        length = valueLength;
+    }
+
+    /** Lets go of the caller's array. */
+    void release() {
+        base = null;
+    }
+
+    void copyTo(final long target) {
+        Bytes.copy(base, address, null, target, length);
+    }
+
+    /** Chooses the form for a key whose stored form has a length. */
+    void prepare(final int keyLength) {
         if (keyLength + length <= version1InlineMax || length == 0) {
-            inline(length);
+            inline();
         } else if (PageFormat.version(arena) == 1) {
-            chain(length);
+            chain();
         } else if (keyLength + length <= inlineMax) {
-            inline(length);
+            inline();
         } else {
-            prepareLarge(inlineMax - keyLength - SPLIT_HEADER_LENGTH, length);
+            Outlined.call(PREPARE_LARGE, this, inlineMax - keyLength - SPLIT_HEADER_LENGTH);
         }
     }
 
@@ -65,35 +83,35 @@ final class PendingValue {
                 Bytes.copy(base, address + pagedLength, null, inline + SPLIT_HEADER_LENGTH, inlineLength - SPLIT_HEADER_LENGTH);
             }
         }
-        base = null;
     }
 
-    private void prepareLarge(final int restMax, final int length) {
+    private long prepareLarge(final int restMax) {
         final int chainRest = length % pieceLength;
         final int sharedRest = Math.max(sharedRestMin, length - halfLength);
         if (length > pieceLength && chainRest > 0 && chainRest <= restMax) {
-            split(0, length, chainRest);
+            split(0, chainRest);
             firstPageId = OverflowPages.write(arena, base, address, pagedLength);
         } else if (length >= halfLength * 3 / 4 && length <= sharedLengthMax && sharedRest <= restMax) {
-            split(LeafValues.SHARED, length, sharedRest);
+            split(LeafValues.SHARED, sharedRest);
             firstPageId = SharedPages.write(arena, base, address, pagedLength);
         } else {
-            chain(length);
+            chain();
         }
+        return 0;
     }
 
-    private void inline(final int length) {
+    private void inline() {
         field = length;
         inlineLength = length;
     }
 
-    private void chain(final int length) {
+    private void chain() {
         field = ~length;
         inlineLength = Integer.BYTES;
         firstPageId = OverflowPages.write(arena, base, address, length);
     }
 
-    private void split(final int flags, final int length, final int rest) {
+    private void split(final int flags, final int rest) {
         inlineLength = SPLIT_HEADER_LENGTH + rest;
         field = LeafValues.SPLIT | flags | inlineLength;
         pagedLength = length - rest;

@@ -62,9 +62,9 @@ public final class ReadTree {
         return new BTreeCursor(arena, root);
     }
 
-    int rootPageId() {
+    TreeRoot root() {
         root.checkReadable();
-        return root.pageId;
+        return root;
     }
 
     void set(final int rootPageId, final Pin pin) {

@@ -175,6 +175,16 @@ final class SlottedPage {
         return loaded;
     }
 
+    /** After {@link #prefetchBranch}: loads the block of slots in which the search for a key will end. */
+    static long prefetchBlock(final long page, final KeyBuffer key, final int pageSize) {
+        final int count = Math.min(count(page), (pageSize - HEADER_LENGTH) / SLOT_LENGTH);
+        final int first = 1 + BLOCK * blocksBelow(page + HEADER_LENGTH, 1, count, key.head(Math.min(prefixLength(page), key.length)) >>> 1);
+        final int at = HEADER_LENGTH + first * SLOT_LENGTH;
+        final int mask = pageSize - 1;
+        return UnsafeApi.getLong(page + (at & mask)) + UnsafeApi.getLong(page + (at + 64 & mask)) + UnsafeApi.getLong(page + (at + 128 & mask)) +
+            UnsafeApi.getLong(page + (at + 192 & mask));
+    }
+
     /** Loads the first lines of a slot's entry, so that the misses of key and value overlap. Stays inside the page whatever the slot holds. */
     static long prefetchEntry(final long page, final long slot, final int pageSize) {
         final int offset = heapOffset(slot);
@@ -199,14 +209,14 @@ final class SlottedPage {
     }
 
     /**
-     * Where the entry of a key begins, if the key is there and has the page's prefix; looks at nothing but header and slots.
+     * The slot of a key, if the key is there and has the page's prefix; looks at nothing but header and slots.
      *
-     * @return an offset of 16 bits, of no meaning if the page is not a leaf.
+     * @return an index inside the page, of no meaning if the page is not a leaf.
      */
-    static int probableOffset(final long page, final KeyBuffer key, final int pageSize) {
+    static int probableIndex(final long page, final KeyBuffer key, final int pageSize) {
         final int count = Math.min(count(page), (pageSize - HEADER_LENGTH) / SLOT_LENGTH);
         final int index = lowerBound(page + HEADER_LENGTH, 0, count, key.head(Math.min(prefixLength(page), key.length)) >>> 1);
-        return heapOffset(slot(page, Math.max(0, Math.min(index, count - 1))));
+        return Math.max(0, Math.min(index, count - 1));
     }
 
     /**
@@ -232,11 +242,7 @@ final class SlottedPage {
         int from = first;
         int to = count;
         if (count > LINEAR_COUNT_MAX) {
-            int blocks = 0;
-            for (int i = first + BLOCK - 1; i < count; i += BLOCK) {
-                blocks += (int)(((UnsafeApi.getLong(slots + ((long)i << 4)) >>> 1) - head) >>> 63);
-            }
-            from = first + blocks * BLOCK;
+            from = first + blocksBelow(slots, first, count, head) * BLOCK;
             to = Math.min(count, from + BLOCK);
         }
         int index = from;
@@ -244,6 +250,14 @@ final class SlottedPage {
             index += (int)(((UnsafeApi.getLong(slots + ((long)i << 4)) >>> 1) - head) >>> 63);
         }
         return index;
+    }
+
+    private static int blocksBelow(final long slots, final int first, final int count, final long head) {
+        int blocks = 0;
+        for (int i = first + BLOCK - 1; i < count; i += BLOCK) {
+            blocks += (int)(((UnsafeApi.getLong(slots + ((long)i << 4)) >>> 1) - head) >>> 63);
+        }
+        return blocks;
     }
 
     /** A slot from which on all heads are greater. Mostly that is one of the next few, which are in the cache. */

@@ -1,11 +1,15 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
+
 /**
  * The pages from a root to a leaf, and the slot taken in each. Depth 0 is the root. Owner: the tree or cursor it belongs to.
  */
 final class TreePath {
     /** Far more levels than 2^31 pages can make, even of the smallest size. */
     static final int DEPTH_MAX = 40;
+
+    private static final Outlined<TreePath> COPY = (path, unused) -> path.copyOldPages();
 
     final int[] pageIds = new int[DEPTH_MAX];
     final long[] pages = new long[DEPTH_MAX];
@@ -34,6 +38,26 @@ final class TreePath {
             pageId = SlottedPage.child(page, index);
             page = arena.address(pageId);
             touched += isLeafNext ? SlottedPage.prefetch(page, arena.pageSize()) : SlottedPage.prefetchBranch(page, arena.pageSize());
+        }
+        enter(depth, pageId, page, 0);
+        leafDepth = depth;
+        return page;
+    }
+
+    /** Go down by the slots of a {@link LookupBatch} route, wherever they lead now. @return address of the leaf; 0 if a slot does not exist. */
+    long follow(final int rootPageId, final long route) {
+        int depth = 0;
+        int pageId = rootPageId;
+        long page = arena.address(pageId);
+        while (!SlottedPage.isLeaf(page)) {
+            final int index = LookupBatch.slotAt(route, PageDescriptor.level(page));
+            if (index >= SlottedPage.count(page)) {
+                return 0;
+            }
+            enter(depth, pageId, page, index);
+            depth++;
+            pageId = SlottedPage.child(page, index);
+            page = arena.address(pageId);
         }
         enter(depth, pageId, page, 0);
         leafDepth = depth;
@@ -123,20 +147,25 @@ final class TreePath {
      */
     int makeCurrent() {
         if (!arena.isCurrent(pages[leafDepth])) {
-            for (int depth = 0; depth <= leafDepth; depth++) {
-                if (!arena.isCurrent(pages[depth])) {
-                    final int copyId = arena.copy(pageIds[depth]);
-                    pageIds[depth] = copyId;
-                    pages[depth] = arena.address(copyId);
-                    if (depth > 0 && SlottedPage.child(pages[depth - 1], indexes[depth - 1]) != copyId) {
-                        arena.beforeChange(pageIds[depth - 1]);
-                        SlottedPage.value(SlottedPage.slot(pages[depth - 1], indexes[depth - 1]), copyId);
-                    }
-                }
-            }
+            Outlined.call(COPY, this, 0);
         }
         arena.beforeChange(pageIds[leafDepth]);
         return pageIds[0];
+    }
+
+    private long copyOldPages() {
+        for (int depth = 0; depth <= leafDepth; depth++) {
+            if (!arena.isCurrent(pages[depth])) {
+                final int copyId = arena.copy(pageIds[depth]);
+                pageIds[depth] = copyId;
+                pages[depth] = arena.address(copyId);
+                if (depth > 0 && SlottedPage.child(pages[depth - 1], indexes[depth - 1]) != copyId) {
+                    arena.beforeChange(pageIds[depth - 1]);
+                    SlottedPage.value(SlottedPage.slot(pages[depth - 1], indexes[depth - 1]), copyId);
+                }
+            }
+        }
+        return 0;
     }
 
     /**

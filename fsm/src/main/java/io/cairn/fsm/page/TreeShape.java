@@ -1,5 +1,7 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
+
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
@@ -13,6 +15,8 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_LEAF;
 final class TreeShape {
     /** A sibling is read from the disk for a shift only where entries are so large that splits alone would waste too much. */
     private static final int SHIFT_READ_ENTRIES_MAX = 3;
+    private static final Outlined<TreeShape> MAKE_ROOM = (shape, index) -> shape.makeRoomAndInsert(index) ? 1 : 0;
+    private static final Outlined<TreeShape> SHRINK = (shape, unused) -> shape.shrinkPath();
 
     private final PageArena arena;
     private final PageEditor editor;
@@ -23,6 +27,8 @@ final class TreeShape {
     private final int mergedLengthMax;
     private final KeyBuffer leftKey;
     private final KeyBuffer rightKey;
+    private KeyBuffer insertedKey;
+    private PendingValue insertedValue;
     private KeyBuffer separator;
     private KeyBuffer risingKey;
 
@@ -56,7 +62,20 @@ final class TreeShape {
      */
     boolean insert(final int index, final KeyBuffer key, final PendingValue value) {
         final long leaf = path.pages[path.leafDepth];
-        if (editor.prepare(leaf, key, value.inlineLength) || editor.adoptPrefix(leaf, key) && editor.prepare(leaf, key, value.inlineLength)) {
+        if (editor.prepare(leaf, key, value.inlineLength)) {
+            value.fill(editor.place(leaf, index, key, value.field, value.inlineLength));
+            return true;
+        }
+        insertedKey = key;
+        insertedValue = value;
+        return Outlined.call(MAKE_ROOM, this, index) != 0;
+    }
+
+    private boolean makeRoomAndInsert(final int index) {
+        final long leaf = path.pages[path.leafDepth];
+        final KeyBuffer key = insertedKey;
+        final PendingValue value = insertedValue;
+        if (editor.adoptPrefix(leaf, key) && editor.prepare(leaf, key, value.inlineLength)) {
             value.fill(editor.place(leaf, index, key, value.field, value.inlineLength));
             return true;
         }
@@ -69,6 +88,10 @@ final class TreeShape {
 
     /** After the path's last page has lost slots or bytes: retire empty pages, merge sparse ones, shorten the tree. */
     void shrink() {
+        Outlined.call(SHRINK, this, 0);
+    }
+
+    private long shrinkPath() {
         int depth = path.leafDepth;
         while (depth > 0) {
             final long page = path.pages[depth];
@@ -83,6 +106,7 @@ final class TreeShape {
             depth--;
         }
         shorten();
+        return 0;
     }
 
     /** Take a run of children, with their separators, out of a branch of the path. The caller gives up their pages. */
@@ -299,7 +323,12 @@ final class TreeShape {
     }
 
     private boolean mergeWithSibling(final long parent, final int index) {
-        return index > 0 && tryMerge(parent, index - 1) || index + 1 < SlottedPage.count(parent) && tryMerge(parent, index);
+        for (int left = Math.max(0, index - 1); left <= index && left + 1 < SlottedPage.count(parent); left++) {
+            if (tryMerge(parent, left)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean tryMerge(final long parent, final int leftIndex) {

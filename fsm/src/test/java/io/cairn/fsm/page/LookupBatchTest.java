@@ -4,6 +4,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Random;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -84,6 +86,30 @@ class LookupBatchTest {
     }
 
     @Test
+    void shouldPutWhereTheKeyBelongsAlthoughItsRouteIsOutOfDate() {
+        final Random random = new Random(9);
+        final Map<Integer, Integer> model = new HashMap<>();
+        for (int round = 0; round < 2_000; round++) {
+            // Neighbours, so that the first puts of a batch split and merge the leaves of the others.
+            final int near = random.nextInt(KEYS);
+            final int[] numbers = random.ints(LookupBatch.CAPACITY, near, near + 12).toArray();
+            for (final int number : numbers) {
+                lookups.add(tree, numberedKey(number), 0, 16);
+            }
+            lookups.load();
+            if (round % 7 == 0) {
+                tables.freeze();
+            }
+            for (final int number : numbers) {
+                final int length = random.nextInt(100);
+                assertEquals(model.put(number, length) == null, tree.put(numberedKey(number), 0, 16, value, 0, length));
+            }
+        }
+        model.forEach((number, length) -> assertEquals(length, tree.get(numberedKey(number), 0, 16, value, 0, 100)));
+        TreeVerifier.verify(arena, tables.freeze());
+    }
+
+    @Test
     void shouldLookWhereTheEntryIs() {
         final Random random = new Random(7);
         final KeyBuffer sought = new KeyBuffer(128);
@@ -97,8 +123,7 @@ class LookupBatchTest {
             found++;
             sought.load(cursor.key(), 0, 16);
             final long leaf = path.descend(tree.rootPageId(), sought);
-            final long slot = SlottedPage.slot(leaf, SlottedPage.search(leaf, 0, sought));
-            assertEquals(SlottedPage.heapOffset(slot), SlottedPage.probableOffset(leaf, sought, arena.pageSize()));
+            assertEquals(SlottedPage.search(leaf, 0, sought), SlottedPage.probableIndex(leaf, sought, arena.pageSize()));
         }
         assertEquals(KEYS, found);
     }
@@ -108,6 +133,11 @@ class LookupBatchTest {
         key.putInt(0, random.nextInt(3));
         key.putLong(4, random.nextLong());
         key.putInt(12, random.nextInt());
+        return key;
+    }
+
+    private UnsafeBuffer numberedKey(final int number) {
+        key.putInt(12, Integer.reverseBytes(number));
         return key;
     }
 

@@ -1,20 +1,19 @@
 package io.cairn.snapshot.cache;
 
+import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.PageBitmap;
-import org.agrona.LangUtil;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
 
-import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 
@@ -56,7 +55,8 @@ public final class CachedPages implements PageMemory {
     private static final int WARM_PAGES = 128;
     private static final int WARM_STEPS = 16_384;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
-    private static final MethodHandle LOAD = findLoad();
+    private static final long ENTRIES_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
+    private static final Outlined<CachedPages> REFERENCE = CachedPages::reference;
 
     /** The guard of a batch, and the cells of {@link #batch}, which lie away from what other threads read. */
     private static final int BATCH_GUARD = -1;
@@ -65,7 +65,6 @@ public final class CachedPages implements PageMemory {
     private static final int HELD = 18;
     private static final int COUNT = 19;
 
-    private final MethodHandle loader = LOAD;
     private final FramePool pool;
     private final PageLocations locations;
     private final long zeroFrame;
@@ -145,7 +144,7 @@ public final class CachedPages implements PageMemory {
     @Override
     public long address(final int pageId) {
         final long entry = entry(pageId);
-        return (entry & REFERENCED) != 0 ? entry & ADDRESS : reference(pageId);
+        return (entry & REFERENCED) != 0 ? entry & ADDRESS : Outlined.call(REFERENCE, this, pageId);
     }
 
     private long reference(final int pageId) {
@@ -158,29 +157,11 @@ public final class CachedPages implements PageMemory {
             if ((entry & VOID) != 0) {
                 return zeroFrame;
             }
-            final long frame = miss(pageId, entry);
+            pool.misses.increment();
+            final long frame = load(pageId, entry);
             if (frame != 0) {
                 return frame;
             }
-        }
-    }
-
-    /** The JIT compiler cannot see through a handle in an instance field. It would otherwise inline the JDK's file I/O wherever a page is used. */
-    private long miss(final int pageId, final long entry) {
-        pool.misses.increment();
-        try {
-            return (long)loader.invokeExact(this, pageId, entry);
-        } catch (final Throwable ex) {
-            LangUtil.rethrowUnchecked(ex);
-            return 0;
-        }
-    }
-
-    private static MethodHandle findLoad() {
-        try {
-            return MethodHandles.lookup().findVirtual(CachedPages.class, "load", MethodType.methodType(long.class, int.class, long.class));
-        } catch (final ReflectiveOperationException ex) {
-            throw new ExceptionInInitializerError(ex);
         }
     }
 
@@ -254,7 +235,7 @@ public final class CachedPages implements PageMemory {
     public void modify(final int pageId) {
         long entry = entry(pageId);
         while (entry < 0 || !changeState(pageId, entry, DIRTY | REFERENCED)) {
-            if (reference(pageId) == zeroFrame) {
+            if (address(pageId) == zeroFrame) {
                 throw new IllegalStateException("page " + pageId + " is free, or its arena is closed");
             }
             entry = entry(pageId);
@@ -532,10 +513,15 @@ public final class CachedPages implements PageMemory {
         final long[][] extents = table;
         final int index = pageId >>> EXTENT_SHIFT;
         final long[] extent = index < extents.length ? extents[index] : null;
-        return extent == null ? Long.MIN_VALUE | VOID : (long)ENTRY.getVolatile(extent, pageId & EXTENT_MASK);
+        return extent == null ? Long.MIN_VALUE | VOID : UnsafeApi.getLongVolatile(extent, offset(pageId));
     }
 
     private boolean replace(final int pageId, final long expected, final long entry) {
-        return ENTRY.compareAndSet(table[pageId >>> EXTENT_SHIFT], pageId & EXTENT_MASK, expected, entry);
+        return UnsafeApi.compareAndSetLong(Objects.requireNonNull(table[pageId >>> EXTENT_SHIFT]), offset(pageId), expected, entry);
+    }
+
+    /** The frequent accesses use Unsafe, because a VarHandle is slow until C2 has compiled it, and makes every caller expensive to compile. */
+    private static long offset(final int pageId) {
+        return ENTRIES_OFFSET + (long)(pageId & EXTENT_MASK) * Long.BYTES;
     }
 }

@@ -26,7 +26,7 @@ public final class FramePool {
     private static final int HAND_STEPS_MAX = 16_384;
     private static final int RETURN_FRAMES_MAX = 512;
     /** Memory that stays unused for this long goes back to the system. */
-    private static final long SPARE_WINDOW_NS = TimeUnit.SECONDS.toNanos(3);
+    private static final long SPARE_WINDOW_NS = TimeUnit.SECONDS.toNanos(8);
 
     final int pageSize;
     final GracePeriods grace = new GracePeriods();

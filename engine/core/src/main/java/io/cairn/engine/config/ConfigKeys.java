@@ -128,9 +128,9 @@ public final class ConfigKeys {
 
     /** Expected replay time at which a snapshot starts, ns. */
     public static final ConfigKey SNAPSHOT_TRIGGER_REPLAY = register(
-        ConfigKey.duration("snapshot.trigger.replay", "2s").between("10ms", "1000000s").zeroIsOff()
+        ConfigKey.duration("snapshot.trigger.replay", "4s").between("10ms", "1000000s").zeroIsOff()
             .doc("Bounds the replay after a crash: a snapshot starts when the log since the last one (at least 4m) is expected to take this long " +
-                "to replay. What is written during that snapshot comes on top.")
+                "to replay, or half as long if the last one is 10s old. What is written during that snapshot comes on top.")
             .cost("Shorter writes changed pages more often; longer takes more disk for the log and delays the start after a crash."));
 
     /** Time without writes after which housekeeping starts, ns. */

@@ -8,6 +8,7 @@ import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -38,6 +39,7 @@ final class CallWindow implements ReplyHandler {
         NONE, OPENING, OPEN
     }
 
+    private final Outlined<Call<?>> encoder = (call, unused) -> encode(call);
     private final EmbeddedClient client;
     private final long sessionTimeoutMs;
     private final Call<?>[] inFlight;
@@ -127,7 +129,7 @@ final class CallWindow implements ReplyHandler {
     private boolean send(final Call<?> call) {
         final long correlationId;
         try {
-            correlationId = encode(call);
+            correlationId = Outlined.call(encoder, call, 0);
         } catch (final RuntimeException | VirtualMachineError ex) {
             call.fail(ex);
             wakeLater(call);

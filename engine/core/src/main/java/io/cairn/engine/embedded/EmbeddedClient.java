@@ -374,6 +374,11 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         queryFlags = value ? IngressDescriptor.FLAG_UNORDERED : NO_FLAGS;
     }
 
+    /** @return true if waiting callers do the engine's work. */
+    boolean runsEngine() {
+        return lender != null;
+    }
+
     /** While waiting, any thread: does some of the engine's work, where callers do. @return amount of work done. */
     int lend() {
         return lender == null ? 0 : lender.getAsInt();

@@ -3,7 +3,6 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.StoredValue;
@@ -13,7 +12,9 @@ import io.cairn.fsm.page.OptimisticTree;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
  */
 public final class LocalReads {
     /** The result of a get that is left to the pipeline. Compared by identity. */
-    static final byte[] DECLINED = new byte[0];
+    static final byte[] DECLINED = LiveState.CONFLICT;
 
     private static final int GET_ATTEMPTS = 64;
     private static final int ROWS_ATTEMPTS = 8;
@@ -69,19 +70,20 @@ public final class LocalReads {
         if (state == null || !isValid(key)) {
             return DECLINED;
         }
-        long index = state.index();
-        for (int attempt = 0; attempt < GET_ATTEMPTS && index >= 0; attempt++) {
+        long version = state.version();
+        for (int attempt = 0; attempt < GET_ATTEMPTS && version >= 0; attempt++) {
             final long timeMs = state.logTimeMs();
             final OptimisticTree tree = state.tree(tableId);
             if (tree == null) {
                 break;
             }
-            final byte[] value = find(tree, index, key, timeMs, null);
+            final byte[] buffered = state.bufferedValue(version, tableId, key);
+            final byte[] value = buffered != null ? buffered : find(tree, version, key, timeMs, null);
             if (value != DECLINED) {
                 answered.increment();
                 return value;
             }
-            index = awaitNewer(state, index);
+            version = awaitNewer(state, version);
         }
         return DECLINED;
     }
@@ -94,11 +96,11 @@ public final class LocalReads {
         final LiveState state = states.get();
         final OptimisticTree tree = state == null ? null : state.tree(tableId);
         if (tree != null && tree.arena().memory().exceedsCache() && isValid(key)) {
-            final long index = state.index();
+            final long version = state.version();
             final int guard = tree.arena().enter();
             try {
-                if (index >= 0) {
-                    tree.find(index, key);
+                if (version >= 0) {
+                    tree.find(version, key);
                 }
             } catch (final DamagedPageException ignore) {
                 // The Applier has been told, and the write waits for the state to be rebuilt.
@@ -110,11 +112,13 @@ public final class LocalReads {
 
     /** @return a row for each key, null for one that is absent, all of one moment; null if declined. */
     List<Row> rows(final int tableId, final List<byte[]> keys) {
-        return read(tableId, (tree, index, timeMs) -> {
+        return read(tableId, key -> true, (state, tree, buffered, version, timeMs) -> {
             final List<Row> rows = new ArrayList<>(keys.size());
             final long[] expiryMs = new long[1];
             for (final byte[] key : keys) {
-                final byte[] value = find(tree, index, key, timeMs, expiryMs);
+                final byte[] newer = buffered.get(key);
+                expiryMs[0] = Long.MAX_VALUE;
+                final byte[] value = newer != null ? newer.clone() : find(tree, version, key, timeMs, expiryMs);
                 if (value == DECLINED) {
                     return null;
                 }
@@ -127,11 +131,12 @@ public final class LocalReads {
     /** @return the first rows of the range that fit the length, possibly none, all of one moment; null if declined. */
     IndexedPage page(final int tableId, final KeyRange range, final int bytesMax) {
         final int longestBound = Math.max(Math.max(range.prefix().length, range.after().length), Math.max(range.from().length, range.to().length));
-        return read(tableId, (tree, index, timeMs) -> {
+        final KeyBounds bounds = KeyBounds.of(range);
+        return read(tableId, bounds::contains, (state, tree, buffered, version, timeMs) -> {
             final int guard = tree.arena().enter();
             try {
-                final Page page = scan(tree, index, timeMs, range, Math.min(bytesMax, pageBytesMax));
-                return page == null ? null : new IndexedPage(index, page);
+                final PageBuilder page = new PageBuilder(range, buffered, Math.min(bytesMax, pageBytesMax));
+                return scan(tree, version, timeMs, bounds, range.isReversed(), page) ? new IndexedPage(state.indexOf(version), page.build()) : null;
             } catch (final DamagedPageException damaged) {
                 return null;
             } finally {
@@ -143,68 +148,62 @@ public final class LocalReads {
     @FunctionalInterface
     private interface Attempt<T> {
         /** @return null on a conflict. */
-        T read(OptimisticTree tree, long index, long timeMs);
+        T read(LiveState state, OptimisticTree tree, NavigableMap<byte[], byte[]> buffered, long version, long timeMs);
     }
 
-    private <T> T read(final int tableId, final Attempt<T> attempt, final boolean isValid) {
+    private <T> T read(final int tableId, final Predicate<byte[]> isWanted, final Attempt<T> attempt, final boolean isValid) {
         final LiveState state = states.get();
         if (state == null || !isValid) {
             return null;
         }
-        long index = state.index();
-        for (int i = 0; i < ROWS_ATTEMPTS && index >= 0; i++) {
+        long version = state.version();
+        for (int i = 0; i < ROWS_ATTEMPTS && version >= 0; i++) {
             final long timeMs = state.logTimeMs();
             final OptimisticTree tree = state.tree(tableId);
             if (tree == null) {
                 break;
             }
-            final T result = attempt.read(tree, index, timeMs);
+            final NavigableMap<byte[], byte[]> buffered = state.bufferedRows(version, tableId, isWanted);
+            final T result = buffered == null ? null : attempt.read(state, tree, buffered, version, timeMs);
             if (result != null) {
                 answered.increment();
                 return result;
             }
-            index = awaitNewer(state, index);
+            version = awaitNewer(state, version);
         }
         return null;
     }
 
-    private static Page scan(final OptimisticTree tree, final long index, final long timeMs, final KeyRange range, final int bytesMax) {
-        final KeyBounds bounds = KeyBounds.of(range);
-        final boolean isReversed = range.isReversed();
+    /** @return false on a conflict. */
+    private static boolean scan(
+        final OptimisticTree tree, final long version, final long timeMs, final KeyBounds bounds, final boolean isReversed, final PageBuilder page) {
         final byte[] start = isReversed ? bounds.high() : bounds.low();
-        final int rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
-        final OptimisticCursor cursor = new OptimisticCursor(tree, index, isReversed);
-        final List<Row> rows = new ArrayList<>(Math.min(rowsMax, 64));
+        final OptimisticCursor cursor = new OptimisticCursor(tree, version, isReversed);
         final long[] expiryMs = new long[1];
-        long length = KeyValueReplies.ROWS_HEADER;
         for (long entry = cursor.seek(start.length == 0 ? null : start); entry != OptimisticTree.ABSENT; entry = cursor.next()) {
-            final byte[] key = entry == OptimisticTree.CONFLICT ? null : tree.key(index, entry);
+            final byte[] key = entry == OptimisticTree.CONFLICT ? null : tree.key(version, entry);
             if (key == null) {
-                return null;
+                return false;
             }
             if (!(isReversed ? bounds.contains(key) : bounds.isBelowHigh(key))) {
                 break;
             }
-            final byte[] value = value(tree, index, entry, timeMs, expiryMs);
+            final byte[] value = value(tree, version, entry, timeMs, expiryMs);
             if (value == DECLINED) {
-                return null;
+                return false;
             }
-            if (value != null) {
-                length += KeyValueReplies.ROW_HEADER + key.length + value.length;
-                if (rows.size() == rowsMax || length > bytesMax) {
-                    return new Page(rows, true);
-                }
-                rows.add(new Row(key, value, expiryMs[0]));
+            if (value != null && !page.add(key, value, expiryMs[0])) {
+                break;
             }
         }
-        return new Page(rows, false);
+        return true;
     }
 
     /** A damaged page is left to the pipeline, which waits for the state to be rebuilt. */
-    private static byte[] find(final OptimisticTree tree, final long index, final byte[] key, final long timeMs, final long[] expiryOut) {
+    private static byte[] find(final OptimisticTree tree, final long version, final byte[] key, final long timeMs, final long[] expiryOut) {
         final int guard = tree.arena().enter();
         try {
-            return value(tree, index, tree.find(index, key), timeMs, expiryOut);
+            return value(tree, version, tree.find(version, key), timeMs, expiryOut);
         } catch (final DamagedPageException damaged) {
             return DECLINED;
         } finally {
@@ -218,12 +217,12 @@ public final class LocalReads {
      * @param expiryOut takes the expiry time, unless it is null.
      * @return the value, null if it is absent or has expired, {@link #DECLINED} on a conflict.
      */
-    private static byte[] value(final OptimisticTree tree, final long index, final long entry, final long timeMs, final long[] expiryOut) {
+    private static byte[] value(final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut) {
         if (entry < 0) {
             return entry == OptimisticTree.ABSENT ? null : DECLINED;
         }
-        final long form = tree.valueField(index, entry, 0, false);
-        final long expiryMs = form == StoredValue.PLAIN ? Long.MAX_VALUE : form < 0 ? form : tree.valueField(index, entry, EXPIRY_OFFSET, true);
+        final long form = tree.valueField(version, entry, 0, false);
+        final long expiryMs = form == StoredValue.PLAIN ? Long.MAX_VALUE : form < 0 ? form : tree.valueField(version, entry, EXPIRY_OFFSET, true);
         if (expiryMs < 0) {
             return DECLINED;
         }
@@ -233,7 +232,7 @@ public final class LocalReads {
         if (expiryOut != null) {
             expiryOut[0] = expiryMs;
         }
-        final byte[] value = tree.value(index, entry, form == StoredValue.PLAIN ? StoredValue.PLAIN_HEADER : StoredValue.EXPIRING_HEADER);
+        final byte[] value = tree.value(version, entry, form == StoredValue.PLAIN ? StoredValue.PLAIN_HEADER : StoredValue.EXPIRING_HEADER);
         return value == null ? DECLINED : value;
     }
 
@@ -241,11 +240,11 @@ public final class LocalReads {
         return key.length > 0 && key.length <= Limits.KEY_BYTES_MAX;
     }
 
-    /** Waits for the entry that is being applied. That takes no I/O. @return a newer index, or a negative number to give up. */
-    private static long awaitNewer(final LiveState state, final long index) {
+    /** Waits for the entry that is being applied. That takes no I/O. @return a newer version, or a negative number to give up. */
+    private static long awaitNewer(final LiveState state, final long version) {
         for (int step = 0; step < WAIT_STEPS_MAX; step = Backoff.pause(step)) {
-            final long newer = state.index();
-            if (newer != index) {
+            final long newer = state.version();
+            if (newer != version) {
                 return newer;
             }
         }

@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.pipeline.link.StackGuard;
+import io.cairn.fsm.jit.Outlined;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -26,8 +27,13 @@ final class StoreConnection {
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RETRY_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
+    private final Outlined<Call<?>> submission = (call, unused) -> admit(call);
+    private final Outlined<Call<?>> rounds = (own, unused) -> run(own);
+    private final Outlined<Call<?>> idling = this::idle;
     private final EmbeddedClient client;
     private final CallWindow window;
+    /** Null unless callers run the engine and get their replies at once. */
+    private final WriterTurns turns;
     private final CallbackExecutor callbacks;
     private final boolean isInvoker;
     private final boolean areRepliesSlow;
@@ -58,6 +64,7 @@ final class StoreConnection {
         this.areRepliesSlow = areRepliesSlow;
         this.isRemote = isRemote;
         window = new CallWindow(client, sessionTimeoutNs);
+        turns = client.runsEngine() && !areRepliesSlow ? new WriterTurns(() -> client.inFlight() > 0) : null;
         client.skipStackCheck();
         if (!isInvoker) {
             client.channel().listener(this::combine);
@@ -70,23 +77,31 @@ final class StoreConnection {
     }
 
     void submit(final Call<?> call) {
+        Outlined.call(submission, call, 0);
+    }
+
+    private long admit(final Call<?> call) {
+        if (turns != null && call.isBlocking() && call.kind == Call.Kind.COMMAND) {
+            turns.await();
+        }
         if (round.compareAndSet(IDLE, RUNNING)) {
-            run(call);
+            Outlined.call(rounds, call, 0);
         } else {
             queued.add(call);
             combine();
         }
+        return 0;
     }
 
     private void combine() {
         if (round.getAndSet(RUN_AGAIN) == IDLE) {
             round.set(RUNNING);
-            run(null);
+            Outlined.call(rounds, null, 0);
         }
     }
 
     /** Threads are unparked after the round, because one of them may take this thread's core. */
-    private void run(final Call<?> own) {
+    private long run(final Call<?> own) {
         Call<?> unqueued = own;
         boolean isAgain;
         do {
@@ -102,6 +117,7 @@ final class StoreConnection {
                 LockSupport.unpark(call.waiter);
             }
         } while (isAgain && round.compareAndSet(IDLE, RUNNING));
+        return 0;
     }
 
     private void step(final Call<?> own) {
@@ -153,7 +169,7 @@ final class StoreConnection {
         int idleCount = 0;
         while (!call.isSent && !call.isDone) {
             isInterrupted |= Thread.interrupted();
-            idleCount = idle(call, idleCount);
+            idleCount = (int)Outlined.call(idling, call, idleCount);
         }
         if (isInterrupted) {
             Thread.currentThread().interrupt();
@@ -169,7 +185,7 @@ final class StoreConnection {
                 client.wakeEngine();
                 return false;
             }
-            idleCount = idle(call, idleCount);
+            idleCount = (int)Outlined.call(idling, call, idleCount);
         }
         return true;
     }

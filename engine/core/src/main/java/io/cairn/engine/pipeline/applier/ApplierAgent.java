@@ -35,6 +35,7 @@ import io.cairn.fsm.Reply;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.PageStateException;
@@ -67,6 +68,9 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private static final int TICK_BURST_MAX = 16;
     /** So many entries wait together: for fewer it is not worth looking ahead. */
     private static final int LOOK_AHEAD_MIN = 3;
+    private static final Outlined<ApplierAgent> SERVE = (applier, unused) -> applier.serve();
+    private static final Outlined<ApplierAgent> TIDY = (applier, unused) -> applier.flush() + applier.tidy();
+    private static final Outlined<ApplierAgent> APPLY = (applier, unused) -> applier.applyNext() ? 1 : 0;
 
     private final NodeStorage storage;
     private final InstallHandover installs;
@@ -187,7 +191,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         final PageMemory used = memory;
         used.beginBatch();
         try {
-            return used.isDamaged() ? awaitOtherState() : serve();
+            return used.isDamaged() ? awaitOtherState() : (int)Outlined.call(SERVE, this, 0);
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
             return 1;
@@ -229,9 +233,12 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         final long committed = positions.committed.get();
         if (applied < committed && !isBlocked && throttle.tryBeginBatch()) {
             work += applyUpTo(Math.min(committed, applied + APPLY_LIMIT));
+            if (views.isBufferFull() || throttle.isPacing()) {
+                flush();
+            }
             throttle.endBatch();
         } else {
-            work += tidy();
+            work += (int)Outlined.call(TIDY, this, 0);
         }
         if (applied < answered) {
             return work + serveWhileCatchingUp();
@@ -254,6 +261,18 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             work += serveView(ticket);
         }
         return work;
+    }
+
+    /** Timed on its own, because the replay estimate must count it. */
+    private int flush() {
+        if (!views.hasBufferedPuts()) {
+            return 0;
+        }
+        final long startNs = clock.nanoTime();
+        views.flush();
+        counts.applyTimeNs.set(counts.applyTimeNs.getPlain() + clock.nanoTime() - startNs);
+        publishCounts(0);
+        return 1;
     }
 
     private int tidy() {
@@ -298,8 +317,8 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
 
     /** Lets other threads read the state, once it has everything that was ever answered. */
     private void shareIfCurrent() {
-        if (applied >= answered && views.live() == null && machine instanceof KeyValueStateMachine) {
-            views.share(applied, timestampMs);
+        if (applied >= answered && views.live() == null && machine instanceof KeyValueStateMachine keyValues) {
+            views.share(applied, timestampMs, keyValues, admission.headroomPages());
         }
     }
 
@@ -362,11 +381,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
                 final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing();
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
-            if (!isReadable()) {
-                break;
-            }
-            applyEntry();
-            if (throttle.isBatchFull()) {
+            if (Outlined.call(APPLY, this, 0) == 0 || throttle.isBatchFull()) {
                 break;
             }
         }
@@ -377,6 +392,14 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         publishApplied();
         publishCounts(applied - first);
         return (int)(applied - first);
+    }
+
+    private boolean applyNext() {
+        if (!isReadable()) {
+            return false;
+        }
+        applyEntry();
+        return true;
     }
 
     /**

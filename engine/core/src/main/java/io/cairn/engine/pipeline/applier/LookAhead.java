@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.applier;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.page.LookupBatch;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
@@ -12,7 +13,7 @@ import org.agrona.DirectBuffer;
  * verified yet and nothing depends on it. Owner: the Applier.
  */
 final class LookAhead {
-    private static final int WINDOW = 8;
+    private static final int WINDOW = LookupBatch.CAPACITY;
 
     private final LogCursor cursor;
 

@@ -72,6 +72,10 @@ final class WriteThrottle {
         return isMissing;
     }
 
+    boolean isPacing() {
+        return isPacing;
+    }
+
     /** After an entry. */
     boolean isBatchFull() {
         return cache != null && (cache.dirtyBytes() > dirtyBytesMax || cache.missCount() > missesMax);

@@ -1,7 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
+import org.agrona.UnsafeApi;
 
 @SuppressWarnings("unused")
 class PositionLeftPadding {
@@ -22,32 +21,25 @@ class PositionRightPadding extends PositionValue {
  * The writer releases, everybody else acquires.
  */
 public final class Position extends PositionRightPadding {
-    private static final VarHandle VALUE;
-
-    static {
-        try {
-            VALUE = MethodHandles.lookup().findVarHandle(PositionValue.class, "value", long.class);
-        } catch (final ReflectiveOperationException ex) {
-            throw new ExceptionInInitializerError(ex);
-        }
-    }
+    /** Not a VarHandle: each command sets a dozen positions, and a VarHandle is slow until C2 has compiled it. */
+    private static final long VALUE_OFFSET = UnsafeApi.objectFieldOffset(PositionValue.class, "value");
 
     public Position(final long initial) {
-        VALUE.setRelease(this, initial);
+        value = initial;
     }
 
     /** @return the value, with everything its writer did before it. */
     public long get() {
-        return (long)VALUE.getAcquire(this);
+        return value;
     }
 
     /** @return the value, for the writer itself. */
     public long getPlain() {
-        return (long)VALUE.get(this);
+        return value;
     }
 
     /** Owner thread only. */
     public void set(final long newValue) {
-        VALUE.setRelease(this, newValue);
+        UnsafeApi.putLongRelease(this, VALUE_OFFSET, newValue);
     }
 }

@@ -30,6 +30,7 @@ import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.fsm.jit.Outlined;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -57,6 +58,8 @@ public final class SequencerAgent implements Agent {
     private static final int LONG_BATCH_ENTRIES = 16;
     private static final long LOOK_NS = 500_000;
     private static final int STANDING_MASK = 15;
+    private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
+    private static final Outlined<SequencerAgent> LOOK = (sequencer, unused) -> sequencer.look();
 
     private final RaftCore core;
     private final Configurations configurations;
@@ -155,6 +158,10 @@ public final class SequencerAgent implements Agent {
 
     @Override
     public int doWork() {
+        return (int)Outlined.call(CYCLE, this, 0);
+    }
+
+    private int cycle() {
         int work = 0;
         if (installations != null) {
             work += install();
@@ -163,7 +170,7 @@ public final class SequencerAgent implements Agent {
             }
         }
         if (replicator == null ? isNewMillisecond() : isTimeToLook()) {
-            work += look();
+            work += (int)Outlined.call(LOOK, this, 0);
         }
         if (replicator != null) {
             work += receive();

@@ -9,6 +9,8 @@ import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * Bounds the replay after a restart. It estimates the replay time, asks for a snapshot when that is too long or the node is idle, and says when a
  * snapshot in progress has to ignore {@code snapshot.rate} in order to end before the next one is due.
@@ -22,6 +24,8 @@ final class SnapshotSchedule {
     private static final long LOG_BYTES_MIN = 4 << 20;
     /** A node that logs less than this during {@code snapshot.trigger.idle} is idle. */
     private static final long IDLE_LOG_BYTES_MAX = 64 << 10;
+    /** Snapshots this far apart cost little, so one is taken at half the replay limit. Only a heavy load uses all of it. */
+    private static final long RELAXED_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long NS_PER_LOG_BYTE = 2;
     private static final long NS_PER_PAGE = 5_000;
     /** A batch is assumed to touch another page for each this many bytes. */
@@ -42,6 +46,7 @@ final class SnapshotSchedule {
     private final long lastIndexAtStart;
     private volatile Mark covered;
     private Mark frozen;
+    private long publishedNs;
     private long activeNs;
     private long activeLogBytes;
 
@@ -62,6 +67,7 @@ final class SnapshotSchedule {
         triggerBytes = configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES);
         lastIndexAtStart = positions.appended.get();
         activeNs = nowNs;
+        publishedNs = nowNs;
         covered = mark();
     }
 
@@ -75,7 +81,8 @@ final class SnapshotSchedule {
         final boolean isIdle = idleNs > 0 && nowNs - activeNs >= idleNs;
         // A snapshot during the replay of a start would compete with it for the disk, and be outdated at its end.
         final boolean isStarting = positions.applied.get() < Math.min(lastIndexAtStart, positions.committed.get());
-        if (isWorthASnapshot() && (isIdle || !isStarting && replayNs > 0 && expectedReplayNs() >= replayNs) || isIdle && hasShrunk()) {
+        final long dueNs = nowNs - publishedNs >= RELAXED_INTERVAL_NS ? replayNs / 2 : replayNs;
+        if (isWorthASnapshot() && (isIdle || !isStarting && replayNs > 0 && expectedReplayNs() >= dueNs) || isIdle && hasShrunk()) {
             policy.shortenReplay();
         }
         store.upkeep().idle(isIdle);
@@ -115,7 +122,8 @@ final class SnapshotSchedule {
         frozen = new Mark(index, logBytes, counts.applyTimeNs.get());
     }
 
-    void onPublished() {
+    void onPublished(final long nowNs) {
+        publishedNs = nowNs;
         covered = frozen;
     }
 

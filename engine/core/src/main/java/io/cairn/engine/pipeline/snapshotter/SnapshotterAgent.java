@@ -449,7 +449,7 @@ public final class SnapshotterAgent implements Agent {
     private void published(final SnapshotManifest manifest, final long nowNs) {
         policy.published(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
         statistics.onSnapshot(nowNs - begunNs, manifest, store.list().stream().mapToLong(SnapshotManifest::lengthBytes).sum());
-        schedule.onPublished();
+        schedule.onPublished(nowNs);
         cache.onPublished(nowNs - begunNs);
         final boolean isCurrent = handover.isCurrent();
         finish();

@@ -1,0 +1,77 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.fsm.KeyValueReplies;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+
+/**
+ * Collects the rows of one page of a scan: merges the tree's rows with the buffered puts of the range, up to the limits. One thread.
+ */
+final class PageBuilder {
+    private final NavigableMap<byte[], byte[]> buffered;
+    private final boolean isReversed;
+    private final int rowsMax;
+    private final int bytesMax;
+    private final List<Row> rows;
+    private Map.Entry<byte[], byte[]> nextBuffered;
+    private long length = KeyValueReplies.ROWS_HEADER;
+    private boolean hasMore;
+
+    /** @param buffered the puts inside the range that are newer than the tree; consumed. */
+    PageBuilder(final KeyRange range, final NavigableMap<byte[], byte[]> buffered, final int bytesMax) {
+        this.buffered = buffered;
+        this.bytesMax = bytesMax;
+        isReversed = range.isReversed();
+        rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
+        rows = new ArrayList<>(Math.min(rowsMax, 64));
+        nextBuffered = pollBuffered();
+    }
+
+    /** Takes the tree's next row. @return false once the page is full. */
+    boolean add(final byte[] key, final byte[] value, final long expiryMs) {
+        while (nextBuffered != null) {
+            final int order = Arrays.compareUnsigned(nextBuffered.getKey(), key);
+            if (isReversed ? order < 0 : order > 0) {
+                break;
+            }
+            if (!appendBuffered() || order == 0) {
+                return !hasMore;
+            }
+        }
+        return append(key, value, expiryMs);
+    }
+
+    /** After the tree's last row, or once the page is full. */
+    Page build() {
+        while (nextBuffered != null && !hasMore) {
+            appendBuffered();
+        }
+        return new Page(rows, hasMore);
+    }
+
+    private boolean appendBuffered() {
+        final Map.Entry<byte[], byte[]> put = nextBuffered;
+        nextBuffered = pollBuffered();
+        return append(put.getKey(), put.getValue(), Long.MAX_VALUE);
+    }
+
+    private Map.Entry<byte[], byte[]> pollBuffered() {
+        return isReversed ? buffered.pollLastEntry() : buffered.pollFirstEntry();
+    }
+
+    private boolean append(final byte[] key, final byte[] value, final long expiryMs) {
+        length += KeyValueReplies.ROW_HEADER + key.length + value.length;
+        hasMore = rows.size() == rowsMax || length > bytesMax;
+        if (!hasMore) {
+            rows.add(new Row(key, value, expiryMs));
+        }
+        return !hasMore;
+    }
+}

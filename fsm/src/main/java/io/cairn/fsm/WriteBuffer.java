@@ -1,0 +1,217 @@
+package io.cairn.fsm;
+
+import io.cairn.fsm.jit.Outlined;
+import io.cairn.fsm.page.BTree;
+import io.cairn.fsm.page.LookupBatch;
+import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.PageDescriptor;
+import io.cairn.fsm.page.PageVersions;
+import org.agrona.BufferUtil;
+import org.agrona.UnsafeApi;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.Arrays;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The last few puts of the live state, which are not in their trees yet. A put into a large tree waits for memory several times in a row; the puts
+ * of a buffer wait together ({@link LookupBatch}).
+ * <p>
+ * The state is the trees overlaid with the buffer. Every other change, query and freeze flushes the buffer first, so only {@link LiveState} ever
+ * sees it, and nothing stored depends on it: after a crash its puts are replayed from the log like any others.
+ * <pre>
+ *   append, for version v + 1                        read, at version v
+ *   a1  in an empty buffer: reused = v + 1, fence    r1  n = count (acquire)
+ *   a2  fill the next slot, tagged v + 1             r2  look at the slots below n that are tagged v or less
+ *   a3  count + 1 (release)                          r3  load-load fence
+ *   flush                                            r4  found: accept it if reused &lt;= v
+ *   f1  for each slot: put, publish a version            not found: read the tree at v
+ *   f2  count = 0 (release)
+ * </pre>
+ * Slots do not change between a3 and the next a1, so r4 accepts only intact ones. If a reader misses a put because it saw f2 or a later a2, it also
+ * sees the page stamps of f1, so its read of the tree has the put or is rejected ({@link PageVersions}).
+ * <p>
+ * Owner: the Applier, except where a method says otherwise.
+ */
+final class WriteBuffer {
+    static final int CAPACITY = LookupBatch.CAPACITY;
+    /** Pages that a flush may take: for each put a leaf, its sibling, a split and two overflow pages. */
+    static final int PAGES_BOUND = 5 * CAPACITY;
+
+    private static final int KEY_BYTES_MAX = 128;
+    private static final int PUT_BYTES_MAX = 4096;
+    private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
+    private static final Outlined<WriteBuffer> FLUSH = WriteBuffer::flushFirst;
+    private static final VarHandle COUNT;
+    private static final VarHandle REUSED;
+
+    static {
+        try {
+            COUNT = MethodHandles.lookup().findVarHandle(WriteBuffer.class, "count", int.class);
+            REUSED = MethodHandles.lookup().findVarHandle(WriteBuffer.class, "reusedVersion", long.class);
+        } catch (final ReflectiveOperationException ex) {
+            throw new ExceptionInInitializerError(ex);
+        }
+    }
+
+    private final PageVersions versions;
+    private final LookupBatch lookups;
+    private final int keyBytesMax;
+    private final int putBytesMax;
+    /** For each slot its key, then its {@link StoredValue}. */
+    private final byte[] bytes;
+    private final UnsafeBuffer buffer;
+    private final int[] hashes = new int[CAPACITY];
+    private final Slot[] slots = new Slot[CAPACITY];
+    private int end;
+    private int count;
+    @SuppressWarnings("unused") // Through REUSED.
+    private long reusedVersion;
+
+    private static final class Slot {
+        private BTree tree;
+        private int tableId;
+        private long version;
+        private int offset;
+        private int keyLength;
+        private int valueLength;
+    }
+
+    WriteBuffer(final PageArena arena, final PageVersions versions) {
+        this.versions = versions;
+        lookups = new LookupBatch(arena);
+        keyBytesMax = Math.min(KEY_BYTES_MAX, PageDescriptor.keyLengthMax(arena.pageSize()));
+        putBytesMax = Math.min(PUT_BYTES_MAX, arena.pageSize());
+        bytes = new byte[CAPACITY * putBytesMax];
+        buffer = new UnsafeBuffer(bytes);
+        Arrays.setAll(slots, slot -> new Slot());
+    }
+
+    int count() {
+        return count;
+    }
+
+    boolean accepts(final Bytes key, final Bytes value) {
+        return count < CAPACITY && key.length() <= keyBytesMax && key.length() + StoredValue.PLAIN_HEADER + value.length() <= putBytesMax;
+    }
+
+    /** Takes a put without a time to live that it {@link #accepts}. The caller publishes a version afterwards. */
+    void append(final int tableId, final BTree tree, final Bytes key, final Bytes value) {
+        final long version = versions.published() + 1;
+        if (count == 0) {
+            REUSED.setOpaque(this, version);
+            VarHandle.storeStoreFence();
+            end = 0;
+        }
+        final Slot slot = slots[count];
+        if (slot.tree != tree) {
+            slot.tree = tree;
+        }
+        slot.tableId = tableId;
+        slot.version = version;
+        slot.offset = end;
+        slot.keyLength = key.length();
+        slot.valueLength = value.length();
+        final int stored = end + key.length();
+        buffer.putBytes(end, key.buffer(), key.offset(), key.length());
+        bytes[stored] = StoredValue.PLAIN;
+        buffer.putBytes(stored + StoredValue.PLAIN_HEADER, value.buffer(), value.offset(), value.length());
+        hashes[count] = hash(bytes, end, key.length());
+        end = stored + StoredValue.PLAIN_HEADER + value.length();
+        COUNT.setRelease(this, count + 1);
+    }
+
+    /** Moves the puts to their trees. Only while everything that was changed is published: it publishes up to {@link #CAPACITY} versions. */
+    void flush() {
+        Outlined.call(FLUSH, this, count);
+    }
+
+    private long flushFirst(final int flushed) {
+        if (flushed > 1) {
+            for (int i = 0; i < flushed; i++) {
+                lookups.add(slots[i].tree, buffer, slots[i].offset, slots[i].keyLength);
+            }
+            lookups.load();
+        }
+        for (int i = 0; i < flushed; i++) {
+            final Slot slot = slots[i];
+            slot.tree.put(buffer, slot.offset, slot.keyLength, buffer, slot.offset + slot.keyLength, StoredValue.PLAIN_HEADER + slot.valueLength);
+            versions.publish(versions.published() + 1);
+        }
+        COUNT.setRelease(this, 0);
+        return 0;
+    }
+
+    /** Any thread. @return the key's newest value at a version; null if the buffer has none; or {@link LiveState#CONFLICT}. */
+    byte[] value(final long version, final int tableId, final byte[] key) {
+        final int seen = (int)COUNT.getAcquire(this);
+        if (seen == 0) {
+            return null;
+        }
+        final int hash = hash(key, 0, key.length);
+        for (int i = seen - 1; i >= 0; i--) {
+            if (hashes[i] == hash && isVisible(slots[i], version, tableId) && hasKey(slots[i], key)) {
+                final byte[] value = copyValue(slots[i]);
+                return isIntact(version) ? value : LiveState.CONFLICT;
+            }
+        }
+        VarHandle.loadLoadFence();
+        return null;
+    }
+
+    /** Any thread. @return the newest values at a version of the keys that are wanted; null on a conflict. */
+    NavigableMap<byte[], byte[]> rows(final long version, final int tableId, final Predicate<byte[]> isWanted) {
+        final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
+        final int seen = (int)COUNT.getAcquire(this);
+        for (int i = 0; i < seen; i++) {
+            final byte[] key = isVisible(slots[i], version, tableId) ? copy(slots[i].offset, slots[i].keyLength) : null;
+            if (key != null && isWanted.test(key)) {
+                rows.put(key, copyValue(slots[i]));
+            }
+        }
+        return isIntact(version) || rows.isEmpty() ? rows : null;
+    }
+
+    private static boolean isVisible(final Slot slot, final long version, final int tableId) {
+        return slot.version <= version && slot.tableId == tableId;
+    }
+
+    private boolean isIntact(final long version) {
+        VarHandle.loadLoadFence();
+        return (long)REUSED.getOpaque(this) <= version;
+    }
+
+    private boolean hasKey(final Slot slot, final byte[] key) {
+        final int from = slot.offset;
+        return slot.keyLength == key.length && Arrays.equals(bytes, from, Math.min(bytes.length, from + key.length), key, 0, key.length);
+    }
+
+    private byte[] copyValue(final Slot slot) {
+        return copy(slot.offset + slot.keyLength + StoredValue.PLAIN_HEADER, slot.valueLength);
+    }
+
+    /** The fields of a slot that is being reused may not belong together. */
+    private byte[] copy(final int offset, final int length) {
+        return offset > bytes.length - length ? LiveState.CONFLICT : Arrays.copyOfRange(bytes, offset, offset + length);
+    }
+
+    private static int hash(final byte[] array, final int offset, final int length) {
+        long hash = length;
+        if (length < Long.BYTES) {
+            for (int i = 0; i < length; i++) {
+                hash = hash << Byte.SIZE ^ array[offset + i];
+            }
+        } else {
+            final long first = BufferUtil.ARRAY_BASE_OFFSET + offset;
+            for (int i = 0; i < length - Long.BYTES; i += Long.BYTES) {
+                hash = Long.rotateLeft(hash * MULTIPLIER, 29) ^ UnsafeApi.getLongUnaligned(array, first + i);
+            }
+            hash = Long.rotateLeft(hash * MULTIPLIER, 29) ^ UnsafeApi.getLongUnaligned(array, first + length - Long.BYTES);
+        }
+        return (int)((hash ^ hash >>> Integer.SIZE) * MULTIPLIER >>> Integer.SIZE);
+    }
+}

@@ -1,0 +1,2 @@
+/** Keeps the units that the JIT compiler works on small. Internal. */
+package io.cairn.fsm.jit;
