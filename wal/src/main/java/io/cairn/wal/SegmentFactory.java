@@ -42,6 +42,8 @@ final class SegmentFactory {
     private final Runnable onDiskFull;
     private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
     private final boolean isKeptClean;
+    /** Not where each commit syncs a store through the mapping, which writes back the whole folio. */
+    private final boolean suitsLargeFolios;
 
     SegmentFactory(
         final WalContext context,
@@ -61,6 +63,7 @@ final class SegmentFactory {
         storageIo = context.storageIo();
         dir = context.dir();
         isKeptClean = context.isPreparingGently() && !context.acknowledgesUnforced();
+        suitsLargeFolios = context.acknowledgesUnforced() || context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 
     Segment create() {
@@ -94,7 +97,9 @@ final class SegmentFactory {
     private void dirty(final StorageFile file, final MappedRegion region) {
         for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
             final int until = Math.min(context.segmentBytes(), at + SLICE_LENGTH);
-            if (!region.populate(at, until - at)) {
+            // The first slice keeps small pages: its header and marks are synced through the mapping.
+            final boolean isWritten = at > 0 && suitsLargeFolios && file.cacheZeros(at, until - at);
+            if ((!isWritten || context.forceMethod() != ForceMethod.PWRITE_FDATASYNC) && !region.populate(at, until - at)) {
                 PreTouch.touchPages(region.buffer().addressOffset(), at, until);
             }
             endSlice(file, region);

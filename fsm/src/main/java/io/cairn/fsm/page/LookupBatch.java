@@ -235,6 +235,9 @@ public final class LookupBatch {
         for (int i = 0; i < count; i++) {
             sum += pages[i] == 0 ? 0 : SlottedPage.prefetch(pages[i], pageSize);
         }
+        for (int i = 0; i < count; i++) {
+            sum += pages[i] == 0 ? 0 : SlottedPage.prefetchMoreSlots(pages[i]);
+        }
         touched = sum;
     }
 

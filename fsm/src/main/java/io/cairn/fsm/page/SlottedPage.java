@@ -165,6 +165,13 @@ final class SlottedPage {
             UnsafeApi.getLong(page + pageSize - Long.BYTES);
     }
 
+    /** After {@link #prefetch}: loads the further slots of a leaf of small entries, as far as {@link #touchSlots(long)} does. */
+    static long prefetchMoreSlots(final long page) {
+        final int last = HEADER_LENGTH + count(page) * SLOT_LENGTH - Long.BYTES;
+        return UnsafeApi.getLong(page + Math.min(256, last)) + UnsafeApi.getLong(page + Math.min(320, last)) +
+            UnsafeApi.getLong(page + Math.min(384, last));
+    }
+
     /** As {@link #prefetch}, for a branch: loads the slots that {@link #lowerBound} probes first. */
     static long prefetchBranch(final long page, final int pageSize) {
         final int mask = pageSize - 1;

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 final class ChannelStorageFile implements StorageFile {
     private static final int SCRATCH_LENGTH = 256 * 1024;
     private static final int PAGE_LENGTH = 4096;
+    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(128 << 10).asReadOnlyBuffer();
 
     private final ReadAhead readAhead;
     private final DirectWrites direct;
@@ -148,6 +149,14 @@ final class ChannelStorageFile implements StorageFile {
         } catch (final IOException failure) {
             throw FileRefusal.of(path, length + " bytes cannot be written at " + position, failure, length);
         }
+    }
+
+    @Override
+    public boolean cacheZeros(final long position, final int length) {
+        for (int done = 0; done < length; done += ZEROS.capacity()) {
+            write(position + done, ZEROS.duplicate().limit(Math.min(length - done, ZEROS.capacity())));
+        }
+        return true;
     }
 
     @Override

@@ -68,6 +68,18 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
+     * Writes zeros in pieces so large that the system can cache them in large folios, which cost less to map, write back and free than single
+     * pages. An optimization for a range that reads as zeros already.
+     *
+     * @param position in the file.
+     * @param length   of the range.
+     * @return false if this file has nothing to gain, and wrote nothing.
+     */
+    default boolean cacheZeros(final long position, final int length) {
+        return false;
+    }
+
+    /**
      * Writes all {@code length} bytes, or throws.
      *
      * @param position in the file; the file grows when needed.
