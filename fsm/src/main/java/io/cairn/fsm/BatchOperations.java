@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
+import io.cairn.fsm.page.PageMemory;
 
 /**
  * Applies a batch whole or not at all: tables, conditions and increments are checked first, and no operation can fail afterwards.
@@ -18,8 +19,10 @@ final class BatchOperations {
     private final KeyValueOperations operations;
     private final IncrementChecker increments;
     private final LookupBatch lookups;
+    private final PageMemory memory;
 
-    BatchOperations(final UserTables tables, final KeyValueOperations operations, final LookupBatch lookups) {
+    BatchOperations(final UserTables tables, final KeyValueOperations operations, final LookupBatch lookups, final PageMemory memory) {
+        this.memory = memory;
         this.lookups = lookups;
         this.tables = tables;
         this.operations = operations;
@@ -50,7 +53,8 @@ final class BatchOperations {
             return;
         }
         batch.firstOperation();
-        boolean isPrefetching = true;
+        // Beyond the cache, the leaves of all operations were requested from the disk beforehand.
+        boolean isPrefetching = !memory.exceedsCache();
         for (int i = 0; i < batch.operations(); i++) {
             if (isPrefetching && i % LookupBatch.CAPACITY == 0) {
                 isPrefetching = prefetch(batch, batch.operations() - i);

@@ -240,7 +240,7 @@ public final class KeyValueStateMachine implements StateMachine {
         expiries = new ExpiryIndex(context.tables());
         operations = new KeyValueOperations(context.tables().arena(), tables, expiries);
         lookups = new LookupBatch(context.tables().arena());
-        batches = new BatchOperations(tables, operations, lookups);
+        batches = new BatchOperations(tables, operations, lookups, context.tables().arena().memory());
         queries = new KeyValueQueries(tables, context.tables().arena());
     }
 

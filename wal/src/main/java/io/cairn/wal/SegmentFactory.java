@@ -97,13 +97,22 @@ final class SegmentFactory {
     private void dirty(final StorageFile file, final MappedRegion region) {
         for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
             final int until = Math.min(context.segmentBytes(), at + SLICE_LENGTH);
-            // The first slice keeps small pages: its header and marks are synced through the mapping.
-            final boolean isWritten = at > 0 && suitsLargeFolios && file.cacheZeros(at, until - at);
-            if ((!isWritten || context.forceMethod() != ForceMethod.PWRITE_FDATASYNC) && !region.populate(at, until - at)) {
+            if (!writeZeros(file, region, at, until - at) && !region.populate(at, until - at)) {
                 PreTouch.touchPages(region.buffer().addressOffset(), at, until);
             }
             endSlice(file, region);
         }
+    }
+
+    /** @return false if the slice is left to the mapping. The first always is: its header and marks are synced that way, and want small pages. */
+    private boolean writeZeros(final StorageFile file, final MappedRegion region, final int at, final int length) {
+        if (at == 0 || !suitsLargeFolios || !file.cacheZeros(at, length)) {
+            return false;
+        }
+        if (context.forceMethod() != ForceMethod.PWRITE_FDATASYNC && !region.populate(at, length)) {
+            PreTouch.touchPages(region.buffer().addressOffset(), at, at + length);
+        }
+        return true;
     }
 
     private void endSlice(final StorageFile file, final MappedRegion region) {
@@ -159,8 +168,11 @@ final class SegmentFactory {
             final Path temporary = dir.resolve(SegmentNames.temporary(id));
             storageIo.rename(path, temporary);
             for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
-                region.prefetch(at, 2 * SLICE_LENGTH);
-                region.buffer().setMemory(at, Math.min(SLICE_LENGTH, context.segmentBytes() - at), (byte)0);
+                final int length = Math.min(SLICE_LENGTH, context.segmentBytes() - at);
+                if (!writeZeros(file, region, at, length)) {
+                    region.prefetch(at, 2 * SLICE_LENGTH);
+                    region.buffer().setMemory(at, length, (byte)0);
+                }
                 endSlice(file, region);
             }
             final Segment segment = new Segment(file, region, temporary, id);

@@ -69,7 +69,7 @@ public interface StorageFile extends AutoCloseable {
 
     /**
      * Writes zeros in pieces so large that the system can cache them in large folios, which cost less to map, write back and free than single
-     * pages. An optimization for a range that reads as zeros already.
+     * pages. Throws as a write does.
      *
      * @param position in the file.
      * @param length   of the range.

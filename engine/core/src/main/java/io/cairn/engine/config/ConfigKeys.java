@@ -129,21 +129,21 @@ public final class ConfigKeys {
     /** Expected replay time at which a snapshot starts, ns. */
     public static final ConfigKey SNAPSHOT_TRIGGER_REPLAY = register(
         ConfigKey.duration("snapshot.trigger.replay", "4s").between("10ms", "1000000s").zeroIsOff()
-            .doc("Bounds the replay after a crash: a snapshot starts when the log since the last one (at least 4m) is expected to take this long " +
-                "to replay, or half as long if the last one is 10s old. What is written during that snapshot comes on top.")
+            .doc("Bounds the replay after a crash: a snapshot starts when the log since the last one is expected to take this long " +
+                "to replay, or half as long where that is cheap. What is written during that snapshot comes on top.")
             .cost("Shorter writes changed pages more often; longer takes more disk for the log and delays the start after a crash."));
 
     /** Time without writes after which housekeeping starts, ns. */
     public static final ConfigKey SNAPSHOT_TRIGGER_IDLE = register(
         ConfigKey.duration("snapshot.trigger.idle", "10s").between("10ms", "1000000s").zeroIsOff()
-            .doc("After this long with almost no writes the node takes a snapshot (if 4m of log or more are new), and frees the disk that old " +
+            .doc("After this long with almost no writes the node takes a snapshot (if 4m of log or pages are new), and frees the disk that old " +
                 "log and deleted data take.")
             .cost("Shorter does background I/O in brief pauses of the load."));
 
     /** Longest wait for the snapshot at close, ns. */
     public static final ConfigKey SNAPSHOT_CLOSE_TIMEOUT = register(
         ConfigKey.duration("snapshot.close.timeout", "25s").between("1ms", "3600s").zeroIsOff()
-            .doc("How long close waits for a last snapshot, which it takes if 4m of log or more are new. If the time runs out, the next start " +
+            .doc("How long close waits for a last snapshot, which it takes if 4m of log or pages are new. If the time runs out, the next start " +
                 "replays the log instead.")
             .cost("Keep it below the time that your service manager allows before it kills the process."));
 

@@ -5,6 +5,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
@@ -20,11 +21,12 @@ import java.util.concurrent.TimeUnit;
  * <p>Owner: the Snapshotter, except where a method says otherwise.
  */
 final class SnapshotSchedule {
-    /** Less log than this is not worth a snapshot. */
+    /** Less log than this, with fewer changed pages than this, is not worth a snapshot. */
     private static final long LOG_BYTES_MIN = 4 << 20;
+    private static final long DIRTY_BYTES_MIN = 4 << 20;
     /** A node that logs less than this during {@code snapshot.trigger.idle} is idle. */
     private static final long IDLE_LOG_BYTES_MAX = 64 << 10;
-    /** Snapshots this far apart cost little, so one is taken at half the replay limit. Only a heavy load uses all of it. */
+    /** Snapshots this far apart cost little. */
     private static final long RELAXED_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long NS_PER_LOG_BYTE = 2;
     private static final long NS_PER_PAGE = 5_000;
@@ -81,12 +83,17 @@ final class SnapshotSchedule {
         final boolean isIdle = idleNs > 0 && nowNs - activeNs >= idleNs;
         // A snapshot during the replay of a start would compete with it for the disk, and be outdated at its end.
         final boolean isStarting = positions.applied.get() < Math.min(lastIndexAtStart, positions.committed.get());
-        final long dueNs = nowNs - publishedNs >= RELAXED_INTERVAL_NS ? replayNs / 2 : replayNs;
+        final long dueNs = isCheap(nowNs) ? replayNs / 2 : replayNs;
         if (isWorthASnapshot() && (isIdle || !isStarting && replayNs > 0 && expectedReplayNs() >= dueNs) || isIdle && hasShrunk()) {
             policy.shortenReplay();
         }
         store.upkeep().idle(isIdle);
         return isIdle;
+    }
+
+    /** A snapshot that is cheap beside the work since the last one is taken at half the replay limit. Only a heavy load uses all of it. */
+    private boolean isCheap(final long nowNs) {
+        return nowNs - publishedNs >= RELAXED_INTERVAL_NS || positions.appliedBytes.get() - covered.logBytes >= store.liveBytes() / 2;
     }
 
     /** One small entry can delete a whole range or table. */
@@ -95,9 +102,10 @@ final class SnapshotSchedule {
         return liveBytes > 0 && store.liveBytes() - liveBytes >= Math.max(LOG_BYTES_MIN, store.liveBytes() / 4);
     }
 
-    /** Any thread. */
+    /** Little log can change many pages of a large state, and a replay would have to read each from the disk. Any thread. */
     boolean isWorthASnapshot() {
-        return positions.appliedBytes.get() - covered.logBytes >= LOG_BYTES_MIN;
+        final PageCache cache = storage.cache();
+        return positions.appliedBytes.get() - covered.logBytes >= LOG_BYTES_MIN || cache != null && cache.dirtyBytes() >= DIRTY_BYTES_MIN;
     }
 
     /** How long a restart would replay now. Any thread. */
