@@ -53,6 +53,7 @@ final class CallWindow implements ReplyHandler {
     private SessionState sessionState = SessionState.NONE;
     private int sessionFailure;
     private int commandsInFlight;
+    private int asyncCommandsInFlight;
     private int notExecutedCount;
     private boolean isRecovering;
     private Call<?> toWake;
@@ -101,6 +102,11 @@ final class CallWindow implements ReplyHandler {
         return !hasRetries() && send(call);
     }
 
+    /** Any thread, and approximate there: whether commands are in flight, all of them blocking ones. */
+    boolean hasOnlyBlockingCommands() {
+        return commandsInFlight > 0 && asyncCommandsInFlight == 0;
+    }
+
     boolean hasRetries() {
         return isRecovering || !queryRetries.isEmpty();
     }
@@ -144,6 +150,7 @@ final class CallWindow implements ReplyHandler {
         }
         inFlight[EmbeddedClient.slotOf(correlationId)] = call;
         commandsInFlight += call.kind == Call.Kind.COMMAND ? 1 : 0;
+        asyncCommandsInFlight += call.kind == Call.Kind.COMMAND && !call.isBlocking() ? 1 : 0;
         if (call.kind == Call.Kind.CLOSE_SESSION) {
             sessionState = SessionState.NONE;
         }
@@ -231,6 +238,7 @@ final class CallWindow implements ReplyHandler {
 
     private void onCommandReply(final Call<?> call, final int status, final long index) {
         commandsInFlight--;
+        asyncCommandsInFlight -= call.isBlocking() ? 0 : 1;
         // Refused before it was logged: its sequence number is free again, and later commands will be refused as a gap.
         isRecovering |= index < 0 && commandsInFlight > 0;
         // After an unknown outcome the next sequence number is unknown too. A gap before a lone command means that the server lost commands.

@@ -64,7 +64,7 @@ final class StoreConnection {
         this.areRepliesSlow = areRepliesSlow;
         this.isRemote = isRemote;
         window = new CallWindow(client, sessionTimeoutNs);
-        turns = client.runsEngine() && !areRepliesSlow ? new WriterTurns(() -> client.inFlight() > 0) : null;
+        turns = client.runsEngine() && !areRepliesSlow ? new WriterTurns(window::hasOnlyBlockingCommands) : null;
         client.skipStackCheck();
         if (!isInvoker) {
             client.channel().listener(this::combine);

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
  * command.
  * <p>
  * Turns begin when most commands find another one in flight. The others then park in the order of their arrival; the first of them watches the
- * thread whose turn it is, and takes over after {@link #TURN_NS}. As soon as that thread slows down of its own accord, everybody goes ahead again.
+ * thread whose turn it is, and takes over after {@link #TURN_NS}. Once that thread slows down, everybody goes ahead again.
  * This is advice only: commands are correct in any interleaving, so the counters need not be exact. Any thread.
  */
 final class WriterTurns {
@@ -28,7 +28,7 @@ final class WriterTurns {
     private volatile int holderCommands;
     private int collisions;
 
-    /** @param isBusy whether a command is in flight. */
+    /** @param isBusy whether a blocking command is in flight, and no asynchronous ones that it would wait for. */
     WriterTurns(final BooleanSupplier isBusy) {
         this.isBusy = isBusy;
     }
@@ -67,7 +67,9 @@ final class WriterTurns {
         while (holder != null) {
             LockSupport.parkNanos(this, WATCH_NS);
             final long elapsedNs = System.nanoTime() - startNs;
-            if ((holderCommands - startCommands) * COMMAND_INTERVAL_MAX_NS < elapsedNs && !isBusy.getAsBoolean()) {
+            final boolean isSlow = (holderCommands - startCommands) * COMMAND_INTERVAL_MAX_NS < elapsedNs;
+            // While the engine is what holds it up, more threads would only add to that.
+            if (isSlow && !isBusy.getAsBoolean()) {
                 holder = null;
                 return;
             }

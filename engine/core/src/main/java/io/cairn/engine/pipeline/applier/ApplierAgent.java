@@ -98,6 +98,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private final NanoClock clock;
     private final long viewIntervalNs;
     private final LookAhead lookAhead;
+    private final ApplyTimer timer;
     private final EntryApplication application = new EntryApplication();
     private final Reply reply = new Reply();
     private final UnsafeBuffer body;
@@ -121,9 +122,6 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     /** Entries are missing between the state and the log: only another state helps. */
     private boolean isBlocked;
     private boolean isPositioned = true;
-    private long batchCount;
-    private long smallTimedNs;
-    private long smallTimedEntries;
     private long appliedCount;
     private long queryCount;
 
@@ -174,6 +172,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         counts = reports.counts();
         statistics = reports.statistics();
         clock = settings.nanoClock();
+        timer = new ApplyTimer(clock, counts);
         viewIntervalNs = settings.configuration().durationNs(ConfigKeys.READ_VIEW_INTERVAL);
         lastViewNs = clock.nanoTime() - viewIntervalNs;
         final int replyRingBytes = (int)settings.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE);
@@ -243,7 +242,11 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         if (applied < answered) {
             return work + serveWhileCatchingUp();
         }
-        work += queries.controlledRead(this, QUERY_LIMIT);
+        if (queries.size() > 0) {
+            // Not inside a query, whose failure is taken to have changed nothing.
+            work += flush();
+            work += queries.controlledRead(this, QUERY_LIMIT);
+        }
         if (handover.isRequested()) {
             captureSnapshot(handover);
             work++;
@@ -270,7 +273,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         }
         final long startNs = clock.nanoTime();
         views.flush();
-        counts.applyTimeNs.set(counts.applyTimeNs.getPlain() + clock.nanoTime() - startNs);
+        timer.add(clock.nanoTime() - startNs);
         publishCounts(0);
         return 1;
     }
@@ -371,8 +374,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             isPositioned = true;
         }
         final long first = applied;
-        final boolean isTimed = limit - first >= PipelineCounts.APPLY_SAMPLE || batchCount++ % PipelineCounts.APPLY_SAMPLE == 0;
-        final long startNs = isTimed ? clock.nanoTime() : 0;
+        timer.beginBatch(limit - first);
         long lookedAt = first;
         while (applied < limit) {
             if (applied == lookedAt) {
@@ -385,9 +387,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
                 break;
             }
         }
-        if (applied > first) {
-            recordTime(isTimed, isTimed ? clock.nanoTime() - startNs : 0, applied - first);
-        }
+        timer.endBatch(applied - first);
         positions.appliedBytes.set(appliedBytes);
         publishApplied();
         publishCounts(applied - first);
@@ -437,23 +437,6 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             return false;
         }
         throw new EngineException("entry " + (applied + 1) + " is committed but cannot be read from the log");
-    }
-
-    /**
-     * To look at the clock twice costs as much as a small command, and nothing beside many: of the small batches one in so many is timed, and the
-     * entries of the others are taken to have lasted as long as those on average.
-     */
-    private void recordTime(final boolean isTimed, final long measuredNs, final long entries) {
-        final boolean isSmall = entries < PipelineCounts.APPLY_SAMPLE;
-        if (isTimed && isSmall) {
-            smallTimedNs += measuredNs;
-            smallTimedEntries += entries;
-        }
-        final long batchNs = isTimed ? measuredNs : smallTimedEntries > 0 ? smallTimedNs * entries / smallTimedEntries : 0;
-        counts.applyTimeNs.set(counts.applyTimeNs.getPlain() + batchNs);
-        if (batchNs > counts.applyTimeMaxNs.getPlain()) {
-            counts.applyTimeMaxNs.set(batchNs);
-        }
     }
 
     private void publishCounts(final long entries) {

@@ -9,7 +9,7 @@ package io.cairn.engine.pipeline.link;
  * over a call may need much, even where it hardly ever makes that call. So some such frames go down some ten kilobytes in a tenth of a microsecond.
  */
 public final class StackGuard {
-    private static final int CYCLE_FRAMES = 32;
+    private static final int CYCLE_FRAMES = 44;
     private static final int REQUEST_FRAMES = 8;
     private static final int HELD_EVERY = 64;
     private static final long[] NOTHING = new long[120];

@@ -1,0 +1,48 @@
+package io.cairn.engine.pipeline.applier;
+
+import io.cairn.engine.pipeline.link.PipelineCounts;
+import org.agrona.concurrent.NanoClock;
+
+/**
+ * Measures the time that applying takes, for the counters and the replay estimate. Reading the clock twice costs as much as a small command, so only
+ * some small batches are timed, and the entries of the others count with their average. Owner: the Applier.
+ */
+final class ApplyTimer {
+    private final NanoClock clock;
+    private final PipelineCounts counts;
+    private boolean isTimed;
+    private long startNs;
+    private long batchCount;
+    private long smallTimedNs;
+    private long smallTimedEntries;
+
+    ApplyTimer(final NanoClock clock, final PipelineCounts counts) {
+        this.clock = clock;
+        this.counts = counts;
+    }
+
+    void beginBatch(final long entriesMax) {
+        isTimed = entriesMax >= PipelineCounts.APPLY_SAMPLE || batchCount++ % PipelineCounts.APPLY_SAMPLE == 0;
+        startNs = isTimed ? clock.nanoTime() : 0;
+    }
+
+    void endBatch(final long entries) {
+        if (entries == 0) {
+            return;
+        }
+        final long measuredNs = isTimed ? clock.nanoTime() - startNs : 0;
+        if (isTimed && entries < PipelineCounts.APPLY_SAMPLE) {
+            smallTimedNs += measuredNs;
+            smallTimedEntries += entries;
+        }
+        add(isTimed ? measuredNs : smallTimedEntries > 0 ? smallTimedNs * entries / smallTimedEntries : 0);
+    }
+
+    /** Counts work that was timed on its own. */
+    void add(final long durationNs) {
+        counts.applyTimeNs.set(counts.applyTimeNs.getPlain() + durationNs);
+        if (durationNs > counts.applyTimeMaxNs.getPlain()) {
+            counts.applyTimeMaxNs.set(durationNs);
+        }
+    }
+}
