@@ -448,7 +448,12 @@ public final class NodeStorage implements AutoCloseable {
         try {
             return states.complete(restored);
         } catch (final RuntimeException ex) {
-            restored.close();
+            try {
+                // A damaged snapshot that stayed would be taken for the one that is sent again, and the member would never recover.
+                snapshots.setAsideDamaged(restored.tables().arena());
+            } finally {
+                restored.close();
+            }
             throw ex;
         }
     }
