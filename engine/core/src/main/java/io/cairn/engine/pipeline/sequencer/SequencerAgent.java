@@ -304,7 +304,7 @@ public final class SequencerAgent implements Agent {
             work += appendNoOp();
         } else if (core.acceptsCommands() && control.isMarkDue()) {
             work += appendMark();
-        } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs())) {
+        } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex())) {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
         return work;

@@ -38,10 +38,13 @@ final class TickSchedule {
     }
 
     /** Members that start learn log time from entries, so while there are timers a tick also comes at every interval. */
-    boolean isIdleTickDue(final long nowMs, final long lastEntryMs) {
+    boolean isIdleTickDue(final long nowMs, final long lastEntryMs, final long lastIndex) {
         final long sinceMs = nowMs - lastEntryMs;
         final long spacingMs = roomDeadlineMs != NOT_WAITING && nowMs < roomDeadlineMs ? 1 : SPACING_MS;
-        return positions.nextTimerMs.get() != PipelinePositions.NO_TIMER && (sinceMs >= intervalMs || sinceMs >= spacingMs && isTimerDue(nowMs));
+        final long timerMs = positions.nextTimerMs.get();
+        // An entry that is logged but not yet applied will fire the timer. More ticks would only add to the backlog of a slow Applier.
+        final boolean isCovered = timerMs <= lastEntryMs && positions.applied.get() < lastIndex;
+        return timerMs != PipelinePositions.NO_TIMER && (sinceMs >= intervalMs || sinceMs >= spacingMs && timerMs <= nowMs && !isCovered);
     }
 
     /** @return ticks to log now for the backlog. A burst of an earlier term may have been truncated, and is not waited for. */
