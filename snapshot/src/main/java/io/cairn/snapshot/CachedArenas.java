@@ -24,6 +24,7 @@ final class CachedArenas {
     private final List<Attached> arenas = new ArrayList<>();
     private long seenChanges = -1;
     private long forgottenNs;
+    private boolean isWarming = true;
 
     private static final class Attached {
         private final CachedPages pages;
@@ -116,6 +117,10 @@ final class CachedArenas {
         }
     }
 
+    void warming(final boolean value) {
+        isWarming = value;
+    }
+
     int doWork(final long nowNs) {
         followMerges();
         final boolean isForgetting = Math.abs(nowNs - forgottenNs) >= FORGET_INTERVAL_NS;
@@ -130,7 +135,7 @@ final class CachedArenas {
             if (isForgetting && arena.pages.locations().usesOtherThan(arena.chain)) {
                 arena.pages.forgetUnneeded();
             }
-            work += warm(arena) + arena.pages.pool().doWork(nowNs);
+            work += (isWarming ? warm(arena) : 0) + arena.pages.pool().doWork(nowNs);
         }
         return work;
     }

@@ -451,6 +451,15 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
+     * Whether {@link #doWork} reads restored pages into the cache, as it does by default.
+     *
+     * @param value counts until it is set again.
+     */
+    public void warming(final boolean value) {
+        cached.warming(value);
+    }
+
+    /**
      * One slice of background work other than writing a snapshot: deleting what retention gave up, merging a chain. While a snapshot is being
      * written, only a merge goes on. Failures are counted and kept in {@link #lastError()}; none is thrown.
      *

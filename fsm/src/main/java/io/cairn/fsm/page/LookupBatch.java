@@ -207,6 +207,11 @@ public final class LookupBatch {
 
     /** Each loop is short and has no branch that depends on what it loads, so that the processor runs ahead through it. */
     private void touchBranches(final int from, final int to, final int level) {
+        for (int i = from; level == 1 && to - from > 1 && i < to; i++) {
+            if (levels[i] == level && arena.addressIfCached(pageIds[i]) == 0) {
+                arena.memory().prefetch(pageIds[i]);
+            }
+        }
         for (int i = from; i < to; i++) {
             if (levels[i] == level) {
                 pages[i] = arena.address(pageIds[i]);

@@ -126,10 +126,17 @@ final class TreeShape {
         return SlottedPage.usedLength(page, arena.pageSize()) < sparseLength || !SlottedPage.isLeaf(page) && SlottedPage.count(page) == 1;
     }
 
-    /** Values grow again as often as they shrink. Where siblings have to be read from the disk, the leaf must be twice as sparse. */
+    /** Values grow again as often as they shrink. Where siblings have to be read from the disk, the path's leaf must be twice as sparse. */
     boolean isWorthMergingAfterOverwrite(final long leaf) {
         final int usedLength = SlottedPage.usedLength(leaf, arena.pageSize());
-        return usedLength < sparseLength && (usedLength < sparseLength / 2 || !arena.memory().exceedsCache());
+        return usedLength < sparseLength && (usedLength < sparseLength / 2 || !arena.memory().exceedsCache() && isCached(-1) && isCached(1));
+    }
+
+    /** Whether the path's leaf has no sibling on that side that is on disk. */
+    private boolean isCached(final int side) {
+        final long parent = path.pages[path.leafDepth - 1];
+        final int index = path.indexes[path.leafDepth - 1] + side;
+        return index < 0 || index == SlottedPage.count(parent) || arena.addressIfCached(SlottedPage.child(parent, index)) != 0;
     }
 
     /**

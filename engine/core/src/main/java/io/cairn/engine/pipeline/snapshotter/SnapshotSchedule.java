@@ -29,7 +29,11 @@ final class SnapshotSchedule {
     /** Snapshots this far apart cost little. */
     private static final long RELAXED_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long NS_PER_LOG_BYTE = 2;
-    private static final long NS_PER_PAGE = 5_000;
+    /** Snapshots are written past the system's cache, so a start reads from the device: all pages in file order, or those that it needs. */
+    private static final long NS_PER_WARMED_PAGE = 5_000;
+    private static final long NS_PER_MISSED_PAGE = 20_000;
+    /** A larger state is not warmed during the replay, whose own reads would wait behind pages that it does not need. */
+    private static final long WARMED_PAGES_MAX = 256 << 10;
     /** A batch is assumed to touch another page for each this many bytes. */
     private static final long LOG_BYTES_PER_PAGE = 512;
     /** A snapshot is paced to end when this share of the next one's trigger is used up. */
@@ -88,6 +92,7 @@ final class SnapshotSchedule {
             policy.shortenReplay();
         }
         store.upkeep().idle(isIdle);
+        store.warming(!isStarting || counts.livePages.get() <= WARMED_PAGES_MAX);
         return isIdle;
     }
 
@@ -145,8 +150,11 @@ final class SnapshotSchedule {
 
     private long replayNsSince(final Mark mark) {
         final long logBytes = Math.max(0, positions.appliedBytes.get() - mark.logBytes);
-        final long pages = Math.min(counts.livePages.get(), Math.max(positions.applied.get() - mark.index, logBytes / LOG_BYTES_PER_PAGE));
-        return counts.applyTimeNs.get() - mark.applyTimeNs + logBytes * NS_PER_LOG_BYTE + pages * NS_PER_PAGE;
+        final long livePages = counts.livePages.get();
+        final long touchedPages = Math.max(positions.applied.get() - mark.index, logBytes / LOG_BYTES_PER_PAGE);
+        final long readNs = Math.min(touchedPages * NS_PER_MISSED_PAGE,
+            livePages * (livePages <= WARMED_PAGES_MAX ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
+        return counts.applyTimeNs.get() - mark.applyTimeNs + logBytes * NS_PER_LOG_BYTE + readNs;
     }
 
     /** How far the Applier was at some moment. */
