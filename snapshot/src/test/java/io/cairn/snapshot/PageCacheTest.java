@@ -24,12 +24,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 
 import static io.cairn.snapshot.StoreFixture.DIR;
 import static io.cairn.snapshot.StoreFixture.context;
@@ -270,6 +272,35 @@ class PageCacheTest {
     }
 
     @Test
+    void shouldMovePagesTogetherBeforeItReturnsMemory() {
+        final PageCache roomy = new PageCache(64 << 20, PAGE_SIZE, 256 * PAGE_SIZE, false);
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(roomy)) {
+            final PageArena arena = state.tables().arena();
+            for (int index = 1; index <= 2; index++) {
+                state.change(new SplittableRandom(index), 16_000 / index / index, 4 * KEYS);
+                take(store, state, index, true);
+            }
+            arena.reclaimAll();
+            final long digest = state.digest();
+            final long misses = roomy.missCount();
+            final long usedBytes = roomy.usedBytes();
+
+            for (int second = 0; second < 40; second++) {
+                while (store.doWork(TimeUnit.SECONDS.toNanos(second)) > 0) {
+                    continue;
+                }
+            }
+
+            assertEquals(digest, state.digest());
+            final long blocks = IntStream.range(0, arena.pageCount()).mapToLong(arena.memory()::addressIfCached)
+                .map(address -> address / (16 * PAGE_SIZE)).distinct().count();
+            assertTrue(roomy.usedBytes() < usedBytes * 4 / 5, roomy.usedBytes() + " of " + usedBytes + " bytes");
+            assertTrue(blocks * 16 <= arena.livePages() + 256, blocks + " blocks of 16 frames for " + arena.livePages() + " pages");
+            assertEquals(misses, roomy.missCount());
+        }
+    }
+
+    @Test
     void shouldFreeOldPageVersionsAsSoonAsTheSnapshotHasSyncedThem() {
         final PageCache roomy = new PageCache(64 << 20, PAGE_SIZE);
         try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(roomy)) {
@@ -382,6 +413,38 @@ class PageCacheTest {
             newest.get().pin().release();
         } finally {
             isOver.set(true);
+            threads.shutdown();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldGiveReadersIntactPagesWhileTheyAreMoved(@TempDir final Path dir) throws Exception {
+        final PageCache roomy = new PageCache(64 << 20, PAGE_SIZE, 256 * PAGE_SIZE, false);
+        final ExecutorService threads = Executors.newFixedThreadPool(2);
+        try (SnapshotStore store = new SnapshotStore(context(io).storageIo(new MappedStorageIo()).dir(dir).conclude());
+            TestState model = new TestState(); TestState state = blank(roomy)) {
+            long second = 0;
+            for (int index = 1; index <= 20; index++) {
+                model.change(new SplittableRandom(index), 4_000, KEYS);
+                state.change(new SplittableRandom(index), 4_000, KEYS);
+                take(store, state, index, true);
+                state.tables().arena().reclaimAll();
+                final long digest = model.digest();
+                final Callable<Long> reader = () -> {
+                    try (Pin pin = state.tables().pinNewest()) {
+                        return IntStream.range(0, 5).filter(i -> StateDigest.of(state.tables().view(pin), 0, true) != digest).count();
+                    }
+                };
+                final List<Future<Long>> readers = List.of(threads.submit(reader), threads.submit(reader));
+                while (!readers.stream().allMatch(Future::isDone)) {
+                    store.doWork(TimeUnit.SECONDS.toNanos(second++));
+                }
+                for (final Future<Long> wrongDigests : readers) {
+                    assertEquals(0, wrongDigests.get());
+                }
+            }
+        } finally {
             threads.shutdown();
         }
     }

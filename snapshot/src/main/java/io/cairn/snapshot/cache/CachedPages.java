@@ -455,6 +455,23 @@ public final class CachedPages implements PageMemory {
         }
     }
 
+    /**
+     * Moves a clean page, as an eviction and a miss that reads the old frame instead of the file. Under the pool's lock, so that frame is not reused.
+     *
+     * @return true if the page has taken the new frame.
+     */
+    boolean move(final int pageId, final long frame, final LongArrayList unmapped) {
+        final long entry = entry(pageId);
+        final long absent = absent(0);
+        if (entry < 0 || (entry & (STATE | RETIRED)) != CLEAN || !replace(pageId, entry, absent)) {
+            return false;
+        }
+
+        onUnmapped(entry, unmapped);
+        UnsafeApi.copyMemory(entry & ADDRESS, frame, pool.pageSize);
+        return replace(pageId, absent, frame | entry & ~ADDRESS);
+    }
+
     private void onUnmapped(final long entry, final LongArrayList unmapped) {
         count(entry & STATE, -1);
         if ((entry & RETIRED) != 0) {

@@ -12,7 +12,7 @@ import java.util.Arrays;
  * Takes the memory of frames from the system, an extent at a time, and returns it a frame at a time. Any thread.
  * <p>
  * The kernel fills the holes of a region that may have huge pages, which would undo the return. So an extent has no huge pages while any of its
- * frames is returned.
+ * frames is returned. One that is returned whole is used again like a new one.
  */
 final class FrameMemory {
     private final ExtentSource source;
@@ -20,6 +20,8 @@ final class FrameMemory {
     private final int pageSize;
     private final boolean hugePages;
     private final LongArrayList returned = new LongArrayList();
+    /** Extents that are returned whole. Their frames are not in the other list. */
+    private final LongArrayList vacant = new LongArrayList();
     /** Addresses in ascending order, and how many frames of each are returned. */
     private long[] extents = new long[0];
     private int[] returnedCounts = new int[0];
@@ -43,7 +45,7 @@ final class FrameMemory {
             }
             return frame;
         }
-        if (nextFresh == freshEnd && !addExtent()) {
+        if (nextFresh == freshEnd && !reuseExtent() && !addExtent()) {
             return 0;
         }
         nextFresh += pageSize;
@@ -53,7 +55,6 @@ final class FrameMemory {
     /** Returns frames that nobody reads any more. Sorts the array. */
     void release(final long[] frames) {
         Arrays.sort(frames);
-        countReturned(frames);
         int first = 0;
         for (int i = 1; i <= frames.length; i++) {
             if (i == frames.length || frames[i] != frames[i - 1] + pageSize) {
@@ -61,11 +62,21 @@ final class FrameMemory {
                 first = i;
             }
         }
-        synchronized (this) {
-            for (final long frame : frames) {
-                returned.addLong(frame);
+        onReturned(frames);
+    }
+
+    /** @return an address with at least so many frames in use at or above it, and few more. */
+    synchronized long startOfHighest(final long frames) {
+        long bytes = frames * pageSize;
+        for (int i = extents.length - 1; i >= 0; i--) {
+            final long end = extents[i] + extentBytes;
+            final long usedBytes = (end == freshEnd ? nextFresh : end) - extents[i] - (long)returnedCounts[i] * pageSize;
+            if (usedBytes >= bytes) {
+                return extents[i] + usedBytes - bytes;
             }
+            bytes -= usedBytes;
         }
+        return 0;
     }
 
     /** Drops the content of every frame, returned or not. They stay readable, as zeros. */
@@ -75,13 +86,33 @@ final class FrameMemory {
         }
     }
 
-    private synchronized void countReturned(final long[] frames) {
+    private synchronized void onReturned(final long[] frames) {
         for (final long frame : frames) {
             final int extent = extentOf(frame);
+            final long start = extents[extent];
+            returned.addLong(frame);
             if (returnedCounts[extent]++ == 0 && hugePages) {
-                advise(extents[extent], extentBytes, Advice.NO_HUGE_PAGE);
+                advise(start, extentBytes, Advice.NO_HUGE_PAGE);
+            }
+            if (returnedCounts[extent] == extentBytes / pageSize) {
+                returned.removeIfLong(other -> other >= start && other < start + extentBytes);
+                vacant.addLong(start);
             }
         }
+    }
+
+    private boolean reuseExtent() {
+        if (vacant.isEmpty()) {
+            return false;
+        }
+
+        nextFresh = vacant.removeAt(vacant.size() - 1);
+        freshEnd = nextFresh + extentBytes;
+        returnedCounts[extentOf(nextFresh)] = 0;
+        if (hugePages) {
+            advise(nextFresh, extentBytes, Advice.HUGE_PAGE);
+        }
+        return true;
     }
 
     private boolean addExtent() {

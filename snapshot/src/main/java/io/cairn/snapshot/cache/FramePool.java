@@ -16,6 +16,9 @@ import java.util.function.Consumer;
  * <pre>
  *   free ──acquire──► mapped ──evict──► unmapped ──► waiting for a grace period ──► free ──unused for long──► returned to the system
  * </pre>
+ * The frames that go back are those with the highest addresses, and clean pages are moved out of them first. Returning the free frames wherever they
+ * lie would split every huge page of the cache.
+ * <p>
  * Nobody waits for a frame: if none can be evicted or reused yet, the pool exceeds its capacity and returns the excess later. Any thread; the lock of
  * this object is never held during I/O.
  */
@@ -39,13 +42,16 @@ public final class FramePool {
 
     private final FrameMemory memory;
     private final List<CachedPages> members = new ArrayList<>();
-    private final LongArrayList free = new LongArrayList();
+    private final FreeFrames free = new FreeFrames();
     private LongArrayList unmapped = new LongArrayList();
     private LongArrayList waiting = new LongArrayList();
     private Probation probation;
     private long zeroFrame;
     private int handMember;
     private int handPage;
+    /** How far the pass that empties the highest frames has come. */
+    private int packMember;
+    private int packPage;
     private boolean hasWindow;
     private long windowStartNs;
     private long spareMin;
@@ -134,8 +140,7 @@ public final class FramePool {
         if (members.isEmpty()) {
             memory.clear();
             resident -= free.size();
-            memory.release(free.toLongArray());
-            free.clear();
+            memory.release(free.takeHighFirst(free.size()));
         }
     }
 
@@ -152,10 +157,10 @@ public final class FramePool {
         if (mapped >= capacity - reserve) {
             evict(false);
         }
-        if (free.isEmpty()) {
+        if (free.size() == 0) {
             advance();
         }
-        final long frame = free.isEmpty() ? grow() : free.removeAt(free.size() - 1);
+        final long frame = free.size() == 0 ? grow() : free.takeLowFirst();
         mapped++;
         return frame;
     }
@@ -172,7 +177,7 @@ public final class FramePool {
     /** Takes back a frame that was never put into a table. */
     synchronized void giveBack(final long frame) {
         mapped--;
-        free.addLong(frame);
+        free.add(frame);
     }
 
     /** A thread that was descheduled inside a guard keeps frames from being reused. Others let it run before they take more. */
@@ -197,19 +202,14 @@ public final class FramePool {
         synchronized (this) {
             final int evicted = mapped > capacity - reserve ? evict(false) : 0;
             advance();
-            final long due = Math.min(RETURN_FRAMES_MAX, Math.max(surplus(nowNs), resident - capacity));
-            final boolean isSweeping = surplus > free.size() && idle.get() > 0 && unmapped.isEmpty();
-            if (isSweeping) {
-                evict(true);
-                advance();
+            updateSurplus(nowNs);
+            final int packed = surplus > 0 ? pack() : 0;
+            final long due = Math.max(Math.min(surplus, free.highCount()), Math.min(resident - capacity, free.size()));
+            if (due <= 0) {
+                return evicted + packed;
             }
-            if (due <= 0 || free.isEmpty()) {
-                return isSweeping ? 1 : evicted;
-            }
-            frames = new long[(int)Math.min(due, free.size())];
-            for (int i = 0; i < frames.length; i++) {
-                frames[i] = free.removeAt(free.size() - 1);
-            }
+
+            frames = free.takeHighFirst((int)Math.min(due, RETURN_FRAMES_MAX));
             surplus = Math.max(0, surplus - frames.length);
             spareMin = Math.max(0, spareMin - frames.length);
             resident -= frames.length;
@@ -218,8 +218,8 @@ public final class FramePool {
         return frames.length;
     }
 
-    /** Frames that were spare during the whole last window. */
-    private long surplus(final long nowNs) {
+    /** The surplus is the number of frames that were spare during the whole last window. */
+    private void updateSurplus(final long nowNs) {
         final long spare = Math.max(0, idle.get() + resident - mapped - Math.min(reserve, BATCH_FRAMES_MAX));
         spareMin = Math.min(spareMin, spare);
         surplus = Math.min(surplus, spare);
@@ -228,8 +228,48 @@ public final class FramePool {
             windowStartNs = nowNs;
             surplus = spareMin;
             spareMin = spare;
+            free.divideAt(surplus == 0 ? FreeFrames.UNDIVIDED : memory.startOfHighest(surplus));
+            packMember = 0;
+            packPage = 0;
         }
-        return surplus;
+    }
+
+    /** One step towards emptying the highest frames. Those of dirty pages stay until a later window. @return 0 if nothing is left to do. */
+    private int pack() {
+        final boolean isSweeping = surplus > free.size() && idle.get() > 0 && unmapped.isEmpty();
+        if (isSweeping) {
+            evict(true);
+        } else if (packMember >= members.size() || !unmapped.isEmpty()) {
+            return 0;
+        } else {
+            moveDown();
+        }
+        advance();
+        return 1;
+    }
+
+    private void moveDown() {
+        final CachedPages member = members.get(packMember);
+        final int end = (int)Math.min(member.pageCount(), (long)packPage + HAND_STEPS_MAX);
+        for (; packPage < end && unmapped.size() < BATCH_FRAMES_MAX; packPage++) {
+            if (member.addressIfCached(packPage) >= free.limit()) {
+                final int before = unmapped.size();
+                member.visit(packPage, true, unmapped);
+                if (unmapped.size() == before && free.lowCount() > 0) {
+                    final long frame = free.takeLowFirst();
+                    if (member.move(packPage, frame, unmapped)) {
+                        mapped++;
+                    } else {
+                        free.add(frame);
+                    }
+                }
+                mapped -= unmapped.size() - before;
+            }
+        }
+        if (packPage >= member.pageCount()) {
+            packMember++;
+            packPage = 0;
+        }
     }
 
     /**
@@ -263,7 +303,10 @@ public final class FramePool {
     /** Frees the frames whose grace period is over, and begins one for those unmapped since. */
     private void advance() {
         for (int round = 0; round < 2 && waiting.size() + unmapped.size() > 0 && grace.isOver(); round++) {
-            moveAll(waiting, free);
+            for (int i = 0; i < waiting.size(); i++) {
+                free.add(waiting.getLong(i));
+            }
+            waiting.clear();
             if (!unmapped.isEmpty()) {
                 final LongArrayList emptied = waiting;
                 waiting = unmapped;
@@ -275,13 +318,6 @@ public final class FramePool {
         if (isOverdrawn != overdrawn.isSet) {
             overdrawn.isSet = isOverdrawn;
         }
-    }
-
-    private static void moveAll(final LongArrayList from, final LongArrayList to) {
-        for (int i = 0; i < from.size(); i++) {
-            to.addLong(from.getLong(i));
-        }
-        from.clear();
     }
 
     private long grow() {

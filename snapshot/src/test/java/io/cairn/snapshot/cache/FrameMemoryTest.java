@@ -9,7 +9,9 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -41,6 +43,27 @@ class FrameMemoryTest {
             assertFalse(mayHaveHugePages(frames[0]));
             assertEquals(frames[1], memory.take());
             assertTrue(mayHaveHugePages(frames[0]));
+        }
+    }
+
+    @Test
+    void shouldUseAnExtentThatWasReturnedWholeLikeANewOne() throws IOException {
+        assumeTrue(PosixMemory.isAvailable() && Files.exists(Path.of("/sys/kernel/mm/transparent_hugepage/enabled")), "no huge pages");
+        final int pageSize = SystemPages.CURRENT.sizeBytes();
+        final int extentBytes = (int)SystemPages.CURRENT.hugeSizeBytes();
+        final int perExtent = extentBytes / pageSize;
+        try (AnonymousExtentSource source = new AnonymousExtentSource(true)) {
+            final FrameMemory memory = new FrameMemory(source, extentBytes, pageSize, true);
+            final long[] frames = LongStream.generate(memory::take).limit(3L * perExtent).sorted().toArray();
+            final long highest = frames[2 * perExtent];
+            assertEquals(highest, memory.startOfHighest(perExtent));
+
+            memory.release(Arrays.copyOfRange(frames, 2 * perExtent, frames.length));
+
+            assertEquals(frames[2 * perExtent - 5], memory.startOfHighest(5));
+            assertEquals(highest, memory.take());
+            assertTrue(mayHaveHugePages(highest));
+            assertEquals(highest, memory.startOfHighest(1));
         }
     }
 
