@@ -4,7 +4,9 @@ import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.PageVersions;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.TreeVerifier;
@@ -298,6 +300,40 @@ class PageCacheTest {
             assertTrue(blocks * 16 <= arena.livePages() + 256, blocks + " blocks of 16 frames for " + arena.livePages() + " pages");
             assertEquals(misses, roomy.missCount());
         }
+    }
+
+    /** The state is large enough for readers to remember the frames of its leaves. */
+    @Test
+    void shouldFindKeysAfterTheirLeavesHaveMovedAndSurviveAClose() {
+        final int keys = 80_000;
+        final PageArena arena = new PageCache(64 << 20, PAGE_SIZE).newArena(PAGES_MAX);
+        final Tables tables = new Tables(arena);
+        final BTree tree = tables.create("$a");
+        final PageVersions versions = new PageVersions(arena, 0);
+        final OptimisticTree reader = OptimisticTree.of(tree);
+        final UnsafeBuffer key = new UnsafeBuffer(new byte[Integer.BYTES]);
+        final UnsafeBuffer value = new UnsafeBuffer(new byte[50]);
+        for (int round = 1; round <= 3; round++) {
+            for (int number = 0; number < keys; number += round) {
+                key.putInt(0, number);
+                value.putInt(0, number + round);
+                tree.put(key, 0, key.capacity(), value, 0, value.capacity() - round);
+            }
+            versions.publish(round);
+            tables.freeze();
+            arena.reclaimAll();
+
+            for (int number = 0; number < keys; number++) {
+                key.putInt(0, number);
+                final int writtenIn = round == 3 && number % 3 == 0 ? 3 : round >= 2 && number % 2 == 0 ? 2 : 1;
+                assertEquals(number + writtenIn, new UnsafeBuffer(reader.value(round, reader.find(round, key.byteArray()), 0)).getInt(0));
+            }
+        }
+        assertTrue(arena.livePages() > 1 << 14, arena.livePages() + " pages");
+
+        arena.close();
+
+        assertEquals(OptimisticTree.CONFLICT, reader.find(3, key.byteArray()));
     }
 
     @Test

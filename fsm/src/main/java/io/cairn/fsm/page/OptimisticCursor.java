@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import org.agrona.BitUtil;
 import org.agrona.UnsafeApi;
 
 import static io.cairn.fsm.page.OptimisticTree.ABSENT;
@@ -15,6 +16,7 @@ public final class OptimisticCursor {
     private final short[] indexes = new short[TreePath.DEPTH_MAX];
     private final short[] counts = new short[TreePath.DEPTH_MAX];
     private int depth;
+    private boolean hasEnteredLeaf;
 
     /**
      * @param tree      to walk.
@@ -35,6 +37,7 @@ public final class OptimisticCursor {
      */
     public long seek(final byte[] key) {
         depth = -1;
+        hasEnteredLeaf = false;
         return descend(tree.root(version), key);
     }
 
@@ -79,7 +82,8 @@ public final class OptimisticCursor {
     }
 
     private long enterLeaf(final long page, final int count, final byte[] key) {
-        prefetch(page, count);
+        prefetch(page, count, hasEnteredLeaf && tree.pageSize <= PageDescriptor.PAGE_SIZE_DEFAULT);
+        hasEnteredLeaf = true;
         final int found = key != null ? tree.search(version, pageIds[depth], page, 0, key) : step > 0 ? 0 : count;
         if (found == SEARCH_CONFLICT) {
             return CONFLICT;
@@ -89,8 +93,12 @@ public final class OptimisticCursor {
         return tree.isUnchanged(pageIds[depth], version) ? next() : CONFLICT;
     }
 
-    /** Loads the entries of this leaf and the slots of the next one, so that their cache misses overlap. */
-    private void prefetch(final long page, final int count) {
+    /**
+     * Loads the entries of this leaf and the slots of the next one, so that their cache misses overlap.
+     *
+     * @param isWhole true to load all bytes of the entries, and not only where each begins: a walk that goes beyond one leaf will probably copy them.
+     */
+    private void prefetch(final long page, final int count, final boolean isWhole) {
         long loaded = 0;
         final int sibling = depth == 0 ? -1 : indexes[depth - 1] + step;
         if (sibling >= 0 && sibling < counts[depth - 1]) {
@@ -100,8 +108,14 @@ public final class OptimisticCursor {
                 loaded = SlottedPage.prefetch(siblingPage, tree.pageSize);
             }
         }
-        for (int i = 0; i < count; i++) {
-            loaded += UnsafeApi.getByte(page + (SlottedPage.heapOffset(SlottedPage.slot(page, i)) & tree.pageSize - 1));
+        if (isWhole) {
+            for (int at = SlottedPage.heapTop(page) & -BitUtil.CACHE_LINE_LENGTH; at < tree.pageSize; at += BitUtil.CACHE_LINE_LENGTH) {
+                loaded += UnsafeApi.getByte(page + at);
+            }
+        } else {
+            for (int i = 0; i < count; i++) {
+                loaded += UnsafeApi.getByte(page + (SlottedPage.heapOffset(SlottedPage.slot(page, i)) & tree.pageSize - 1));
+            }
         }
         BoundedSearch.keep(loaded);
     }

@@ -15,6 +15,11 @@ public interface PageMemory extends AutoCloseable {
         return false;
     }
 
+    /** @return where {@link #address} looks pages up in a table, the address of a frame that stays readable, like all others; else 0. */
+    default long anyFrame() {
+        return 0;
+    }
+
     /** @return about the most pages that are in memory at once. */
     int residentPagesMax();
 

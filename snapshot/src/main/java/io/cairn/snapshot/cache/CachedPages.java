@@ -116,6 +116,11 @@ public final class CachedPages implements PageMemory {
     }
 
     @Override
+    public long anyFrame() {
+        return zeroFrame;
+    }
+
+    @Override
     public boolean isDamaged() {
         return locations.isDamaged();
     }
