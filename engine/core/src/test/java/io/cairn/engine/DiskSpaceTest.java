@@ -156,6 +156,24 @@ final class DiskSpaceTest {
     }
 
     @Test
+    void shouldTakeASnapshotAtCloseWhenLittleLogHasChangedManyPages() {
+        final long appliedIndex;
+        try (StorageEngine engine = StorageEngine.launch(context().set("snapshot.close.timeout", "60s").set("state.cache.size", "128m"));
+            KeyValueStore store = engine.keyValueStore()) {
+            write(engine, 12, 12);
+            engine.takeSnapshot().join();
+            for (int number = 0; number < 12 * KEYS_PER_MIB; number += 8) {
+                store.put(key(number), new byte[1]);
+            }
+            appliedIndex = engine.appliedIndex();
+            assertTrue(engine.storage().snapshots().newestIndex() < appliedIndex - 3_000);
+        }
+        try (StorageEngine engine = StorageEngine.launch(context())) {
+            assertTrue(engine.storage().snapshots().newestIndex() >= appliedIndex);
+        }
+    }
+
+    @Test
     void shouldReplayTheLogWhenTheLastSnapshotTakesTooLong() {
         final long digest;
         try (StorageEngine engine = StorageEngine.launch(context().set("snapshot.close.timeout", "1ms"))) {

@@ -32,11 +32,13 @@ import java.util.stream.Stream;
 
 /**
  * Records what real threads see of one shared store. Each group of keys is a register: a batch or a transaction gives all its rows one value, and any
- * kind of read must find one value in all of them. A value is {@code id:rowCount}, padded with spaces.
+ * kind of read must find one value in all of them. One more register has a single row, and is written by plain puts, which pass the write buffer.
+ * A value is {@code id:rowCount}, padded with spaces.
  */
 public final class ThreadedRegisters {
     private static final int THREADS = 4;
     private static final int GROUPS = 3;
+    private static final String SINGLE_ROW = GROUPS + "/";
     private static final int ROWS_MAX = 40;
     private static final int OPERATIONS = 1_000;
     private static final int VALUE_LENGTH = 32;
@@ -83,7 +85,7 @@ public final class ThreadedRegisters {
 
     private List<Operation> round(final ExecutorService threads, final SplittableRandom random) throws Exception {
         final List<Operation> history = new ArrayList<>();
-        for (int group = 0; group < GROUPS; group++) {
+        for (int group = 0; group <= GROUPS; group++) {
             history.add(put(0, group + "/", random));
         }
         final List<Future<List<Operation>>> parts = IntStream.range(0, THREADS).mapToObj(thread -> {
@@ -100,7 +102,7 @@ public final class ThreadedRegisters {
     }
 
     private Operation next(final int thread, final SplittableRandom random) {
-        final String group = random.nextInt(GROUPS) + "/";
+        final String group = random.nextInt(GROUPS + 1) + "/";
         final KeyRange range = KeyRange.prefix(Rows.bytes(group));
         return switch (random.nextInt(changesShape ? 8 : 6)) {
             case 0 -> put(thread, group, random);
@@ -109,11 +111,17 @@ public final class ThreadedRegisters {
                 store.multiGet(IntStream.range(0, ROWS_MAX).mapToObj(row -> key(group, row)).toList()).stream().filter(Objects::nonNull)));
             case 4, 5 -> get(thread, group, () -> valueOf(store.scan(range).stream().map(KeyValueTable.Row::value)));
             case 6 -> get(thread, group, () -> iterate(range));
-            default -> swap(thread, group, range, random);
+            default -> SINGLE_ROW.equals(group) ? put(thread, group, random) : swap(thread, group, range, random);
         };
     }
 
     private Operation put(final int thread, final String group, final SplittableRandom random) {
+        if (SINGLE_ROW.equals(group)) {
+            final long startNs = System.nanoTime();
+            final String value = writeRows(group, random, store::put);
+            return new Operation(thread, Operation.Kind.PUT, group, null, value, 0, startNs, System.nanoTime(), Operation.Outcome.OK, null, null);
+        }
+
         final WriteBatch batch = new WriteBatch();
         if (changesShape) {
             batch.deleteRange(Rows.bytes(group), Rows.bytes(group + "~"));
@@ -144,7 +152,7 @@ public final class ThreadedRegisters {
     }
 
     private String writeRows(final String group, final SplittableRandom random, final BiConsumer<byte[], byte[]> target) {
-        final int count = changesShape ? 1 + random.nextInt(ROWS_MAX) : ROWS_MAX;
+        final int count = SINGLE_ROW.equals(group) ? 1 : changesShape ? 1 + random.nextInt(ROWS_MAX) : ROWS_MAX;
         final String value = ids.incrementAndGet() + ":" + count;
         for (int row = 0; row < count; row++) {
             final int length = VALUE_LENGTH + (changesShape ? random.nextInt(random.nextInt(20) == 0 ? 6_000 : 500) : 0);
