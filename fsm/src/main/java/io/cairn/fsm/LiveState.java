@@ -21,7 +21,7 @@ public final class LiveState {
     /** What {@link #bufferedValue} answers if the writer interfered. Compared by identity. */
     public static final byte[] CONFLICT = new byte[0];
 
-    /** Leaves room for the versions that a flush publishes between two entries. */
+    /** Leaves room for the versions that flushes publish between two entries. */
     private static final int BUFFERED_VERSION_SHIFT = Integer.numberOfTrailingZeros(2 * WriteBuffer.CAPACITY);
 
     /** Null if puts go straight to their trees; a version is then an index. */
@@ -55,6 +55,11 @@ public final class LiveState {
             logTimeMs = timestampMs;
         }
         versions.publish(index << versionShift);
+    }
+
+    /** After a change that no reader can see, but whose page stamps would make them wait for the next entry. Only with a write buffer. */
+    void publishBetweenEntries() {
+        versions.publish(versions.published() + 1);
     }
 
     private void publishTables() {

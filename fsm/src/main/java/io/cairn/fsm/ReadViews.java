@@ -20,6 +20,8 @@ public final class ReadViews {
     private volatile int expectedReaders;
     private volatile LiveState live;
     private WriteBuffer buffer;
+    /** Null unless it defers replies. */
+    private SessionTable sessions;
 
     /**
      * Over the tables of a state.
@@ -39,6 +41,9 @@ public final class ReadViews {
      */
     public FrozenRoot freeze(final long index, final long timestampMs) {
         flush();
+        if (sessions != null && sessions.flushReplies()) {
+            live.publishBetweenEntries();
+        }
         final long epoch = tables.arena().epoch();
         previousMoment = moment;
         moment = new Moment(epoch, index, timestampMs);
@@ -100,6 +105,19 @@ public final class ReadViews {
         buffer = shared.buffer;
         machine.bufferPuts(buffer);
         live = shared;
+    }
+
+    /**
+     * Lets a session table keep a run of replies out of its tree until the next {@link #freeze}. Does nothing unless puts are buffered. Applier,
+     * once, between two entries.
+     *
+     * @param table over these tables.
+     */
+    public void deferReplies(final SessionTable table) {
+        if (buffer != null) {
+            table.deferReplies();
+            sessions = table;
+        }
     }
 
     /** @return true if puts are buffered. Applier. */

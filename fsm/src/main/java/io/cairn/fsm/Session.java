@@ -57,6 +57,10 @@ final class Session {
         return (int) serial & slotMask;
     }
 
+    int slotCount() {
+        return slotBytes.length;
+    }
+
     int slotBytes(final long serial) {
         return slotBytes[slot(serial)];
     }

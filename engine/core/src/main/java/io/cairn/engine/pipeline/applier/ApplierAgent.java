@@ -322,6 +322,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private void shareIfCurrent() {
         if (applied >= answered && views.live() == null && machine instanceof KeyValueStateMachine keyValues) {
             views.share(applied, timestampMs, keyValues, admission.headroomPages());
+            views.deferReplies(sessions);
         }
     }
 
