@@ -41,9 +41,7 @@ public final class ReadViews {
      */
     public FrozenRoot freeze(final long index, final long timestampMs) {
         flush();
-        if (sessions != null && sessions.flushReplies()) {
-            live.publishBetweenEntries();
-        }
+        flushReplies();
         final long epoch = tables.arena().epoch();
         previousMoment = moment;
         moment = new Moment(epoch, index, timestampMs);
@@ -108,8 +106,8 @@ public final class ReadViews {
     }
 
     /**
-     * Lets a session table keep a run of replies out of its tree until the next {@link #freeze}. Does nothing unless puts are buffered. Applier,
-     * once, between two entries.
+     * Lets a session table keep a run of replies out of its tree until the next {@link #freeze} or {@link #flushReplies()}. Does nothing unless
+     * puts are buffered. Applier, once, between two entries.
      *
      * @param table over these tables.
      */
@@ -117,6 +115,13 @@ public final class ReadViews {
         if (buffer != null) {
             table.deferReplies();
             sessions = table;
+        }
+    }
+
+    /** Writes deferred replies now, so that the next freeze does not have to. Applier, between two entries. */
+    public void flushReplies() {
+        if (sessions != null && sessions.flushReplies()) {
+            live.publishBetweenEntries();
         }
     }
 

@@ -279,6 +279,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     }
 
     private int tidy() {
+        views.flushReplies();
         final int work = tables.arena().tidy();
         if (work > 0) {
             counts.livePages.set(tables.arena().livePages());

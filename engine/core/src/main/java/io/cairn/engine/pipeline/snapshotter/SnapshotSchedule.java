@@ -29,7 +29,7 @@ final class SnapshotSchedule {
     /** Snapshots this far apart cost little. */
     private static final long RELAXED_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long NS_PER_LOG_BYTE = 2;
-    /** Snapshots are written past the system's cache, so a start reads from the device: all pages in file order, or those that it needs. */
+    /** A start may find no page in the system's cache. It then reads from the device all pages in file order, or those that it needs. */
     private static final long NS_PER_WARMED_PAGE = 5_000;
     private static final long NS_PER_MISSED_PAGE = 20_000;
     /** A larger state is not warmed during the replay, whose own reads would wait behind pages that it does not need. */
