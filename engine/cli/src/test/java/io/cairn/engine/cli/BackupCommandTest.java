@@ -106,10 +106,15 @@ final class BackupCommandTest {
                 CliRun.success("backup", "--cluster", cluster, "--to", path("backup"), "--log");
             }
             assertEquals(1, CliRun.success("restore", path("backup"), "--list").out.lines().count());
-            members.stop(1);
-            Members.await(() -> members.counter(0, EngineCounter.LEADER) < 0);
-            assertTrue(CliRun.refusal(1, "backup", members.directory(0).toString(), "--to", path("stale")).contains("knows no leader"));
-            final String stale = CliRun.success("backup", "--cluster", members.endpoint(0), "--to", path("stale"), "--allow-stale", "--json").out;
+            // Stop the follower: a leader that closes hands over, and the other member would lose, win and lose the leadership again.
+            final int leader = members.leader();
+            Members.await(() -> members.counter(1 - leader, EngineCounter.LEADER) == leader);
+            Members.await(() -> members.counter(leader, EngineCounter.LEADER) == leader);
+            members.stop(1 - leader);
+            Members.await(() -> members.counter(leader, EngineCounter.LEADER) < 0);
+            assertTrue(CliRun.refusal(1, "backup", members.directory(leader).toString(), "--to", path("stale")).contains("knows no leader"));
+            final String stale =
+                CliRun.success("backup", "--cluster", members.endpoint(leader), "--to", path("stale"), "--allow-stale", "--json").out;
             assertTrue(stale.contains("\"current\": false"), stale);
         }
     }
