@@ -83,6 +83,15 @@ public final class PageCache {
         pool.capacityBytes(value);
     }
 
+    /**
+     * Has {@link SnapshotStore#doWork} fault in memory for new pages ahead of the writer, within the bound.
+     *
+     * @param bytes to keep ready; counts until it is set again.
+     */
+    public void keepSpare(final long bytes) {
+        pool.keepSpare(bytes);
+    }
+
     /** @return the memory that the cache has taken from the system. */
     public long usedBytes() {
         return pool.residentBytes();

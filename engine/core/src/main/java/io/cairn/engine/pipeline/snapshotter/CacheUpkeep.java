@@ -39,6 +39,7 @@ final class CacheUpkeep {
     private final SyncerRequests syncer;
     private final ApplierRequests applier;
     private final EngineStatistics statistics;
+    private final CopyForecast copies = new CopyForecast();
     private long retiredBytesBefore;
     private boolean isUnderPressure;
     private long dirtyNs;
@@ -59,9 +60,13 @@ final class CacheUpkeep {
         store = storage.snapshots();
     }
 
-    /** In every cycle. */
-    void tick(final long nowNs) {
+    /** In every cycle. Memory for the copies of the next snapshot is faulted in between snapshots, because that would slow one down. */
+    void tick(final long nowNs, final boolean isBetweenSnapshots) {
         final PageCache cache = storage.cache();
+        if (cache != null) {
+            final long copyBytes = copies.update(nowNs, positions.applied.get(), positions.appliedBytes.get(), cache.dirtyBytes(), cache.pageSize());
+            cache.keepSpare(isBetweenSnapshots ? copyBytes : 0);
+        }
         policy.dirty(cache != null && cache.needsSnapshot());
         dirtyNs = policy.isDirty() ? nowNs : dirtyNs;
         isUnderPressure = policy.isDirty() || isUnderPressure && nowNs - dirtyNs < PRESSURE_NS;

@@ -151,10 +151,15 @@ final class SnapshotSchedule {
     private long replayNsSince(final Mark mark) {
         final long logBytes = Math.max(0, positions.appliedBytes.get() - mark.logBytes);
         final long livePages = counts.livePages.get();
-        final long touchedPages = Math.max(positions.applied.get() - mark.index, logBytes / LOG_BYTES_PER_PAGE);
+        final long touchedPages = touchedPages(positions.applied.get() - mark.index, logBytes);
         final long readNs = Math.min(touchedPages * NS_PER_MISSED_PAGE,
             livePages * (livePages <= WARMED_PAGES_MAX ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
         return counts.applyTimeNs.get() - mark.applyTimeNs + logBytes * NS_PER_LOG_BYTE + readNs;
+    }
+
+    /** About how many pages a stretch of the log changes, if none is changed twice. */
+    static long touchedPages(final long entries, final long logBytes) {
+        return Math.max(entries, logBytes / LOG_BYTES_PER_PAGE);
     }
 
     /** How far the Applier was at some moment. */

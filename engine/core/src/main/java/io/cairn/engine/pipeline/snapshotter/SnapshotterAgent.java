@@ -287,7 +287,7 @@ public final class SnapshotterAgent implements Agent {
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, isIncomplete || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
         compaction.updateStatus();
-        cache.tick(nowNs);
+        cache.tick(nowNs, state == State.IDLE);
         keepUp();
         return work + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
             case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild() ? rebuild(nowNs) : decide(nowNs);
