@@ -26,6 +26,8 @@ public final class KeyValueStateMachine implements StateMachine {
 
     /** A state of no more than that stays in the caches of a core: waiting for it costs less than looking ahead. */
     private static final long NEAR_BYTES = 2 << 20;
+    /** Fewer puts than this are buffered although they were announced, so that their leaves come from the disk meanwhile. */
+    private static final int OVERLAPPING_COMMANDS_MIN = 3;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
     private StateMachineContext context;
@@ -131,7 +133,7 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void prepare() {
-        expectedCount = announcedCount;
+        expectedCount = announcedCount < OVERLAPPING_COMMANDS_MIN ? 0 : announcedCount;
         announcedCount = 0;
         lookups.load();
     }
@@ -221,7 +223,11 @@ public final class KeyValueStateMachine implements StateMachine {
     }
 
     private boolean tryBuffer() {
-        final BTree tree = buffer != null && reader.number() == 0 && expiries.isEmpty() ? tables.tree(reader.tableId()) : null;
+        if (buffer == null || reader.number() != 0) {
+            return false;
+        }
+        buffer.suspend(!expiries.isEmpty());
+        final BTree tree = tables.tree(reader.tableId());
         if (tree == null || !buffer.accepts(reader.key(), reader.value())) {
             return false;
         }

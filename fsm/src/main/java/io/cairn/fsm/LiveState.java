@@ -112,6 +112,15 @@ public final class LiveState {
         return buffer == null ? new TreeMap<>(Arrays::compareUnsigned) : buffer.rows(version, tableId, isWanted);
     }
 
+    /**
+     * @param keyLength   of a put without a time to live.
+     * @param valueLength of that put.
+     * @return true if it would probably be buffered, and so be answered without reading its leaf.
+     */
+    public boolean wouldBuffer(final int keyLength, final int valueLength) {
+        return buffer != null && buffer.suits(keyLength, valueLength);
+    }
+
     /** @return the log time by which keys have expired. */
     public long logTimeMs() {
         return logTimeMs;

@@ -67,6 +67,7 @@ final class WriteBuffer {
     private final UnsafeBuffer buffer;
     private final int[] hashes = new int[CAPACITY];
     private final Slot[] slots = new Slot[CAPACITY];
+    private boolean isSuspended;
     private int end;
     private int count;
     @SuppressWarnings("unused") // Through REUSED.
@@ -96,7 +97,18 @@ final class WriteBuffer {
     }
 
     boolean accepts(final Bytes key, final Bytes value) {
-        return count < CAPACITY && key.length() <= keyBytesMax && key.length() + StoredValue.PLAIN_HEADER + value.length() <= putBytesMax;
+        return count < CAPACITY && suits(key.length(), value.length());
+    }
+
+    /** Any thread, to which a suspension may show late. */
+    boolean suits(final int keyLength, final int valueLength) {
+        return !isSuspended && keyLength <= keyBytesMax && valueLength <= putBytesMax - keyLength - StoredValue.PLAIN_HEADER;
+    }
+
+    void suspend(final boolean value) {
+        if (value != isSuspended) {
+            isSuspended = value;
+        }
     }
 
     /** Takes a put without a time to live that it {@link #accepts}. The caller publishes a version afterwards. */

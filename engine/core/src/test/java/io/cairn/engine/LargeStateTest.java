@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -18,12 +20,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -84,6 +88,60 @@ final class LargeStateTest {
             assertEquals(0, engine.storage().restoreReport().loaded().orElseThrow().bytesRead());
             assertEquals(digest, engine.digest(false).value());
             assertTrue(engine.storage().cache().usedBytes() < 2 * CACHE_BYTES);
+        }
+    }
+
+    @Test
+    void shouldAnswerPutsBeforeTheirLeavesAreRead() throws Exception {
+        try (StorageEngine engine = StorageEngine.launch(context())) {
+            write(engine, KEYS, 1);
+            engine.takeSnapshot().get();
+        }
+        try (StorageEngine engine = StorageEngine.launch(context().set("threading.mode", "invoker")); KeyValueStore store = engine.keyValueStore()) {
+            final List<Integer> numbers = IntStream.range(0, 8).mapToObj(step -> 1_000 * step).toList();
+            store.delete(key(-1));
+            numbers.forEach(number -> store.get(key(number + 50)));
+            final long misses = engine.storage().cache().missCount();
+
+            numbers.forEach(number -> store.put(key(number), new byte[] {2}));
+
+            assertTrue(engine.storage().cache().missCount() - misses < numbers.size() / 2, "only a branch may have been evicted again");
+            numbers.forEach(number -> assertArrayEquals(new byte[] {2}, store.get(key(number))));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"callers", "shared"})
+    void shouldKeepSinglePutsOfSeveralThreadsThroughADamagedSnapshotAndARestart(final String mode) throws Exception {
+        final int writers = 3;
+        final int[] versions = new int[KEYS];
+        Arrays.fill(versions, 1);
+        final ExecutorService threads = Executors.newFixedThreadPool(writers);
+        try (StorageEngine engine = StorageEngine.launch(context().set("threading.mode", mode).set("log.trailing.entries", "1000000"));
+            KeyValueStore store = engine.keyValueStore()) {
+            write(engine, KEYS, 1);
+            engine.compact().get();
+            final Path file = damageAllPages(engine.takeSnapshot().get());
+            final List<Future<?>> running = IntStream.range(0, writers).<Future<?>>mapToObj(writer -> threads.submit(() -> {
+                final SplittableRandom random = new SplittableRandom(writer);
+                for (int step = 0; step < 3_000; step++) {
+                    final int number = writers * random.nextInt(KEYS / writers) + writer;
+                    store.put(key(number), value(number, ++versions[number]));
+                    assertArrayEquals(value(number, versions[number]), store.get(key(number)));
+                }
+            })).toList();
+            for (final Future<?> writer : running) {
+                writer.get();
+            }
+            assertFalse(Files.exists(file));
+            assertNull(engine.failure());
+        } finally {
+            threads.shutdownNow();
+        }
+        try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = engine.keyValueStore()) {
+            for (int number = 0; number < KEYS; number++) {
+                assertArrayEquals(value(number, versions[number]), store.get(key(number)));
+            }
         }
     }
 

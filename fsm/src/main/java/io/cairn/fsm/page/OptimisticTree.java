@@ -99,6 +99,26 @@ public final class OptimisticTree {
     }
 
     /**
+     * Begins to read the leaf of a key from the disk, without waiting for it. Does nothing on a conflict.
+     *
+     * @param version to read at.
+     * @param key     that will be looked up.
+     */
+    public void prefetch(final long version, final byte[] key) {
+        int pageId = root(version);
+        int level = Integer.MAX_VALUE;
+        while (pageId >= 0 && level > 1) {
+            final long page = arena.address(pageId);
+            level = PageDescriptor.level(page);
+            final int index = SlottedPage.isLeaf(page) ? SEARCH_CONFLICT : search(version, pageId, page, 1, key);
+            pageId = index == SEARCH_CONFLICT ? CONFLICT : child(version, pageId, index >= 0 ? index : ~index - 1);
+        }
+        if (pageId >= 0 && arena.addressIfCached(pageId) == 0) {
+            arena.memory().prefetch(pageId);
+        }
+    }
+
+    /**
      * @param version that the entry was found at.
      * @param entry   whose key is wanted.
      * @return a copy of the key; null on a conflict.

@@ -58,11 +58,15 @@ final class EmbeddedTable implements KeyValueTable {
         return calls.command(isAwaited, request, decoder);
     }
 
-    /** Only a caller that waits anyway may be made to read from the disk. */
     private void preload(final byte[] key) {
+        preload(key, null);
+    }
+
+    /** Only a caller that waits anyway may be made to read from the disk. */
+    private void preload(final byte[] key, final byte[] plainValue) {
         final LocalReads reads = isAwaited ? calls.localReads() : null;
         if (reads != null) {
-            reads.preload(id, key);
+            reads.preload(id, key, plainValue);
         }
     }
 
@@ -84,7 +88,7 @@ final class EmbeddedTable implements KeyValueTable {
     public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
-        preload(key);
+        preload(key, ttlMs == 0 ? value : null);
         return command(
             out -> out.client().put(id, out.wrap(KEY, key), out.wrap(VALUE, value), ttlMs),
             (status, index, answer) -> index);

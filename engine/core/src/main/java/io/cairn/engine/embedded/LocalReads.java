@@ -91,15 +91,19 @@ public final class LocalReads {
     /**
      * Brings the pages of a key into the cache before it is written. Callers then wait for the disk side by side, instead of one after the other on
      * the Applier. Does nothing where the state fits into the cache.
+     *
+     * @param plainValue of a put without a time to live, or null. Such a put need not wait for its leaf if it goes to the write buffer.
      */
-    void preload(final int tableId, final byte[] key) {
+    void preload(final int tableId, final byte[] key, final byte[] plainValue) {
         final LiveState state = states.get();
         final OptimisticTree tree = state == null ? null : state.tree(tableId);
         if (tree != null && tree.arena().memory().exceedsCache() && isValid(key)) {
             final long version = state.version();
             final int guard = tree.arena().enter();
             try {
-                if (version >= 0) {
+                if (version >= 0 && plainValue != null && state.wouldBuffer(key.length, plainValue.length)) {
+                    tree.prefetch(version, key);
+                } else if (version >= 0) {
                     tree.find(version, key);
                 }
             } catch (final DamagedPageException ignore) {

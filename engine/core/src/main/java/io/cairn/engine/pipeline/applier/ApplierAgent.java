@@ -236,7 +236,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
                 flush();
             }
             throttle.endBatch();
-        } else {
+        } else if (!views.hasBufferedPuts() || !throttle.hasMissedLately()) {
             work += (int)Outlined.call(TIDY, this, 0);
         }
         if (applied < answered) {

@@ -22,6 +22,7 @@ final class WriteThrottle {
     private static final int BATCHES_PER_ROOM = 64;
     /** The Sequencer may share the thread, and has heartbeats to send. */
     private static final int MISSES_PER_BATCH = 32;
+    private static final long READ_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final PipelinePositions positions;
     private final NanoClock clock;
@@ -32,6 +33,8 @@ final class WriteThrottle {
     private long missesMax;
     private boolean isPacing;
     private boolean isMissing;
+    private boolean hasMissedLately;
+    private long missedNs;
     private long lastBatchBytes;
     private long lastBatchNs;
 
@@ -64,12 +67,22 @@ final class WriteThrottle {
         final long nextMax = cache.missCount() + MISSES_PER_BATCH;
         isMissing = nextMax != missesMax;
         missesMax = nextMax;
+        if (isMissing) {
+            hasMissedLately = true;
+            missedNs = clock.nanoTime();
+        }
         return true;
     }
 
     /** Whether pages were read from the disk during or since the last batch. */
     boolean isMissing() {
         return isMissing;
+    }
+
+    /** Whether pages were read so recently that the leaves of buffered puts may still be on their way from the disk. */
+    boolean hasMissedLately() {
+        hasMissedLately = hasMissedLately && clock.nanoTime() - missedNs < READ_NS;
+        return hasMissedLately;
     }
 
     boolean isPacing() {
