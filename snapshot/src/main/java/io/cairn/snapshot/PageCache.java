@@ -84,6 +84,17 @@ public final class PageCache {
     }
 
     /**
+     * Lets a thread that misses a page poll a fast device instead of sleeping, which shortens the miss and takes otherwise idle processor time.
+     *
+     * @param value for the arenas that are made afterwards; false by default.
+     * @return this.
+     */
+    public PageCache pollReads(final boolean value) {
+        pool.pollReads(value);
+        return this;
+    }
+
+    /**
      * Has {@link SnapshotStore#doWork} fault in memory for new pages ahead of the writer, within the bound.
      *
      * @param bytes to keep ready; counts until it is set again.

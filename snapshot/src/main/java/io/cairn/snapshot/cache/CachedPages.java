@@ -81,7 +81,7 @@ public final class CachedPages implements PageMemory {
 
     public CachedPages(final FramePool pool) {
         this.pool = pool;
-        locations = new PageLocations(pool.pageSize);
+        locations = new PageLocations(pool.pageSize, pool.isPolling);
         zeroFrame = pool.register(this);
     }
 

@@ -48,6 +48,7 @@ public final class PageLocations {
     private static final ThreadLocal<ByteBuffer> BUFFER = new ThreadLocal<>();
 
     private final int pageSize;
+    private final boolean isPolling;
     private final List<OpenFile> files = new ArrayList<>();
     private volatile Extent[] extents = new Extent[1];
     /** Empty once all extents of the restored chain are expanded. */
@@ -97,7 +98,8 @@ public final class PageLocations {
         }
     }
 
-    PageLocations(final int pageSize) {
+    PageLocations(final int pageSize, final boolean isPolling) {
+        this.isPolling = isPolling;
         this.pageSize = pageSize;
     }
 
@@ -299,7 +301,8 @@ public final class PageLocations {
         final ByteBuffer buffer = buffer();
         String failure;
         try {
-            failure = file.file.read(position, buffer) == pageSize ? null : "the file ends before the page";
+            final boolean isPolled = isPolling && findings == null && file.file.tryReadPolling(position, buffer);
+            failure = isPolled || file.file.read(position, buffer) == pageSize ? null : "the file ends before the page";
         } catch (final StorageException ex) {
             failure = ex.getMessage();
         }

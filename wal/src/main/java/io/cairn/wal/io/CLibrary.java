@@ -24,6 +24,9 @@ final class CLibrary {
     private final Function mmap = function("mmap", Type.POINTER, Type.POINTER, Type.UINT64, Type.SINT, Type.SINT, Type.SINT, Type.SINT64);
     private final Function munmap = function("munmap", Type.SINT, Type.POINTER, Type.UINT64);
     private final Function madvise = function("madvise", Type.SINT, Type.POINTER, Type.UINT64, Type.SINT);
+    /** Null in a C library that is too old. */
+    private final Function preadv2 = Library.getDefault().getSymbolAddress("preadv2") == 0 ? null :
+        function("preadv2", Type.SINT64, Type.SINT, Type.POINTER, Type.SINT, Type.SINT64, Type.SINT);
     private final Function strerror = function("strerror", Type.POINTER, Type.SINT);
 
     /** @throws LinkageError where native code cannot be loaded, or a function is missing. */
@@ -70,6 +73,14 @@ final class CLibrary {
 
     int madvise(final long address, final long lengthBytes, final int advice) {
         return (int)invoker.invokeN3(madvise.context, madvise.address, address, lengthBytes, advice);
+    }
+
+    boolean hasPreadv2() {
+        return preadv2 != null;
+    }
+
+    long preadv2(final int fd, final long vectors, final int count, final long position, final int flags) {
+        return invoker.invokeN5(preadv2.context, preadv2.address, fd, vectors, count, position, flags);
     }
 
     String strerror(final int error) {

@@ -19,6 +19,7 @@ final class ChannelStorageFile implements StorageFile {
 
     private final ReadAhead readAhead;
     private final DirectWrites direct;
+    private final PolledReads polled;
     private final Path path;
     private final FileChannel channel;
     private final boolean writable;
@@ -32,6 +33,7 @@ final class ChannelStorageFile implements StorageFile {
         this.writable = writable;
         readAhead = new ReadAhead(channel);
         direct = new DirectWrites(path);
+        polled = new PolledReads(path);
     }
 
     @Override
@@ -94,6 +96,11 @@ final class ChannelStorageFile implements StorageFile {
             throw MappedStorageIo.failure(path, length + " bytes cannot be read at " + position, failure);
         }
         return done == 0 && length > 0 ? -1 : done;
+    }
+
+    @Override
+    public boolean tryReadPolling(final long position, final ByteBuffer dst) {
+        return polled.tryRead(position, dst);
     }
 
     @Override
@@ -248,6 +255,7 @@ final class ChannelStorageFile implements StorageFile {
             throw MappedStorageIo.failure(path, "the file cannot be closed", failure);
         } finally {
             readAhead.close();
+            polled.close();
             NativeMemory.release(scratch);
         }
     }

@@ -59,6 +59,17 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
+     * Tries to fill a buffer without sleeping: polls for a fraction of a millisecond at most. Any thread.
+     *
+     * @param position in a file that no other file replaces under its name.
+     * @param dst      filled from its position to its limit, neither of which moves.
+     * @return false if the caller has to {@link #read(long, ByteBuffer) read}, which also reports errors and the end of the file.
+     */
+    default boolean tryReadPolling(final long position, final ByteBuffer dst) {
+        return false;
+    }
+
+    /**
      * Asks the system to read a range into its cache, and does not wait. A hint, which may be ignored. Any thread.
      *
      * @param position in a file whose length no longer changes.

@@ -1,0 +1,43 @@
+package io.cairn.wal.io;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Suspends polling where it does not pay: most polls time out because the device is slow, or one in a hundred yields the core to other work for a
+ * whole time slice. Any thread; a lost update costs one poll more or less.
+ */
+final class PollBackoff {
+    static final long TIMEOUT_NS = TimeUnit.MICROSECONDS.toNanos(250);
+
+    private static final int SKIPS_MIN = 256;
+    private static final int SKIPS_MAX = 8192;
+    private static final long DESCHEDULED_NS = TimeUnit.MICROSECONDS.toNanos(1_500);
+    private static final int DESCHEDULED_COST = 100;
+    private static final int CREDIT_INITIAL = 32;
+    private static final int CREDIT_MAX = 512;
+
+    private int credit = CREDIT_INITIAL;
+    private int skips;
+    private int nextSkips = SKIPS_MIN;
+
+    /** Once for each read. */
+    boolean allows() {
+        if (skips <= 0) {
+            return true;
+        }
+        skips--;
+        return false;
+    }
+
+    void onPolled(final long elapsedNs) {
+        final int gain = elapsedNs > DESCHEDULED_NS ? -DESCHEDULED_COST : elapsedNs > TIMEOUT_NS ? -1 : 1;
+        credit = Math.min(CREDIT_MAX, credit + gain);
+        if (credit < 0) {
+            credit = CREDIT_INITIAL;
+            skips = nextSkips;
+            nextSkips = Math.min(SKIPS_MAX, 2 * nextSkips);
+        } else if (credit > DESCHEDULED_COST) {
+            nextSkips = SKIPS_MIN;
+        }
+    }
+}
