@@ -13,6 +13,8 @@ import java.nio.file.Path;
  * An error looks like a timeout: the caller's ordinary read reports it. Any thread.
  */
 final class PolledReads {
+    /** In earlier kernels such a read only looks into the cache. */
+    private static final boolean STARTS_TRANSFER = Platform.isAtLeast(System.getProperty("os.version", ""), 6, 12);
     /** A {@code struct iovec}. A JDK type only, so that an application's thread does not keep Cairn's class loader alive. */
     private static final ThreadLocal<ByteBuffer> VECTOR = new ThreadLocal<>();
     private static final int UNOPENED = Integer.MIN_VALUE;
@@ -30,7 +32,7 @@ final class PolledReads {
 
     /** @return true if the buffer is filled up to its limit. Its position does not move. */
     boolean tryRead(final long position, final ByteBuffer dst) {
-        if (!dst.isDirect() || !backoff.allows()) {
+        if (!STARTS_TRANSFER || !dst.isDirect() || !backoff.allows()) {
             return false;
         }
         final long vector = vector(dst);

@@ -31,7 +31,7 @@ final class PolledReadsTest {
     void shouldFillTheBufferOrDecline() throws IOException {
         final Path path = writeFile();
         try (StorageFile file = new MappedStorageIo().open(path, OpenMode.READ)) {
-            assumeTrue(file.tryReadPolling(0, buffer), "this file system has no RWF_NOWAIT");
+            assumeTrue(file.tryReadPolling(0, buffer), "this kernel or file system cannot be polled");
             assertEquals(ByteBuffer.wrap(content, 0, PAGE_SIZE), buffer);
 
             Files.delete(path);
