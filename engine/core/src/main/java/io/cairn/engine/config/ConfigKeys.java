@@ -43,7 +43,7 @@ public final class ConfigKeys {
     /** Idle strategy of the Sequencer: an {@link IdleKind}. */
     public static final ConfigKey IDLE_SEQUENCER = register(ConfigKey.choice("idle.sequencer", IdleKind.class, IdleKind.BACKOFF)
         .doc("Idle strategy of the Sequencer; in shared mode, of the thread that runs the Sequencer and the Applier.")
-        .cost("busy-spin takes a whole core; park adds up to a tenth of a millisecond to a write that finds it idle."));
+        .cost("busy-spin takes a whole core; park adds up to a tenth of a millisecond to a write that finds it idle, and page reads do not poll."));
 
     /** Idle strategy of the Syncer: an {@link IdleKind}. */
     public static final ConfigKey IDLE_SYNCER = register(ConfigKey.choice("idle.syncer", IdleKind.class, IdleKind.BACKOFF)
