@@ -3,8 +3,10 @@ package io.cairn.wal.io;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Suspends polling where it does not pay: most polls time out because the device is slow, or one in a hundred yields the core to other work for a
- * whole time slice. Any thread; a lost update costs one poll more or less.
+ * Suspends polling where it does not pay: most polls time out because the device is slow, or one in sixteen yields the core to other work for a
+ * whole time slice. The JIT compiler, a snapshot or a busy host cause that for up to one in twenty-five, and polling still gains then.
+ * <p>
+ * Any thread; a lost update costs one poll more or less.
  */
 final class PollBackoff {
     static final long TIMEOUT_NS = TimeUnit.MICROSECONDS.toNanos(250);
@@ -12,8 +14,9 @@ final class PollBackoff {
     private static final int SKIPS_MIN = 256;
     private static final int SKIPS_MAX = 8192;
     private static final long DESCHEDULED_NS = TimeUnit.MICROSECONDS.toNanos(1_500);
-    private static final int DESCHEDULED_COST = 100;
+    private static final int DESCHEDULED_COST = 16;
     private static final int CREDIT_INITIAL = 32;
+    private static final int CREDIT_RECOVERED = 128;
     private static final int CREDIT_MAX = 512;
 
     private int credit = CREDIT_INITIAL;
@@ -36,7 +39,7 @@ final class PollBackoff {
             credit = CREDIT_INITIAL;
             skips = nextSkips;
             nextSkips = Math.min(SKIPS_MAX, 2 * nextSkips);
-        } else if (credit > DESCHEDULED_COST) {
+        } else if (credit > CREDIT_RECOVERED) {
             nextSkips = SKIPS_MIN;
         }
     }

@@ -58,12 +58,14 @@ final class PolledReadsTest {
 
     @Test
     void shouldKeepPollingAFastDeviceThatStallsNowAndThen() {
-        assertEquals(READS, polls(new PollBackoff(), read -> read % 1_000 == 999 ? 5_000_000 : read % 5 == 0 ? 300_000 : FAST_NS));
+        assertEquals(READS, polls(new PollBackoff(), read -> read % 40 == 39 ? 5_000_000 : read % 5 == 0 ? 300_000 : FAST_NS));
     }
 
     @Test
     void shouldSeldomPollASlowDeviceOrOnBusyCoresAndResumeAfterwards() {
         assertTrue(polls(new PollBackoff(), read -> 300_000) < READS / 100);
+
+        assertTrue(polls(new PollBackoff(), read -> read % 8 == 0 ? 3_000_000 : FAST_NS) < READS / 100);
 
         final PollBackoff backoff = new PollBackoff();
         assertTrue(polls(backoff, read -> 3_000_000) < READS / 1_000);
