@@ -46,6 +46,7 @@ public final class SegmentAllocator implements Agent {
     private final PreTouch preTouch;
     private final PreparationPace pace;
     private final SegmentFactory factory;
+    private final SegmentEviction eviction;
     private LogAppender appender;
     private long parkedAtIndex;
     private boolean diskFull;
@@ -69,6 +70,7 @@ public final class SegmentAllocator implements Agent {
         preTouch = new PreTouch(context, cursors);
         pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready);
         factory = new SegmentFactory(context, clusterId, metadata, health, pace, preTouch, () -> diskFull = true);
+        eviction = new SegmentEviction(storageIo, cursors);
     }
 
     synchronized void follow(final LogAppender logAppender) {
@@ -255,6 +257,7 @@ public final class SegmentAllocator implements Agent {
     private int collect() {
         int work = 0;
         for (Segment segment = retired.poll(); segment != null; segment = retired.poll()) {
+            eviction.onRetired(segment);
             waiting.add(segment);
         }
         for (int i = waiting.size(); i > 0; i--) {
@@ -313,6 +316,7 @@ public final class SegmentAllocator implements Agent {
     }
 
     private int prepareOne() {
+        eviction.evictOld();
         pace.beginSegment();
         final Segment segment;
         if (!pool.isEmpty()) {
@@ -330,6 +334,9 @@ public final class SegmentAllocator implements Agent {
         }
         if (!ready.offer(segment)) {
             throw new IllegalStateException("no room for a prepared segment");
+        }
+        if (factory.recyclesWithoutReading()) {
+            eviction.onPrepared(segment);
         }
         return 1;
     }

@@ -66,6 +66,11 @@ final class SegmentFactory {
         suitsLargeFolios = context.acknowledgesUnforced() || context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 
+    /** Whether a segment can be recycled cheaply after its pages have left the system's cache. */
+    boolean recyclesWithoutReading() {
+        return suitsLargeFolios;
+    }
+
     Segment create() {
         final long id = metadata.takeSegmentId();
         final Path temporary = dir.resolve(SegmentNames.temporary(id));

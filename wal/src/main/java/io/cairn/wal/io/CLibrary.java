@@ -24,6 +24,7 @@ final class CLibrary {
     private final Function mmap = function("mmap", Type.POINTER, Type.POINTER, Type.UINT64, Type.SINT, Type.SINT, Type.SINT, Type.SINT64);
     private final Function munmap = function("munmap", Type.SINT, Type.POINTER, Type.UINT64);
     private final Function madvise = function("madvise", Type.SINT, Type.POINTER, Type.UINT64, Type.SINT);
+    private final Function fadvise = function("posix_fadvise", Type.SINT, Type.SINT, Type.SINT64, Type.SINT64, Type.SINT);
     /** Null in a C library that is too old. */
     private final Function preadv2 = Library.getDefault().getSymbolAddress("preadv2") == 0 ? null :
         function("preadv2", Type.SINT64, Type.SINT, Type.POINTER, Type.SINT, Type.SINT64, Type.SINT);
@@ -73,6 +74,10 @@ final class CLibrary {
 
     int madvise(final long address, final long lengthBytes, final int advice) {
         return (int)invoker.invokeN3(madvise.context, madvise.address, address, lengthBytes, advice);
+    }
+
+    void fadvise(final int fd, final long position, final long lengthBytes, final int advice) {
+        invoker.invokeN4(fadvise.context, fadvise.address, fd, position, lengthBytes, advice);
     }
 
     boolean hasPreadv2() {

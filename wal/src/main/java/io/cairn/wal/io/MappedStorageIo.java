@@ -227,6 +227,11 @@ public final class MappedStorageIo implements StorageIo {
     }
 
     @Override
+    public void evict(final Path file, final long position, final long length) {
+        PosixMemory.evict(file, position, length);
+    }
+
+    @Override
     public long usableSpaceBytes(final Path dir) {
         try {
             return Files.getFileStore(dir).getUsableSpace();

@@ -24,6 +24,7 @@ public final class PosixMemory {
     private static final int MAP_FIXED_NORESERVE = 0x4010;
     private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
     private static final int MAP_PRIVATE_NORESERVE = 0x4002;
+    private static final int FADV_DONTNEED = 4;
     private static final int MADV_NORMAL = 0;
     private static final int MADV_RANDOM = 1;
     private static final int MADV_SEQUENTIAL = 2;
@@ -92,6 +93,14 @@ public final class PosixMemory {
         try {
             return POSIX.fallocate(fd, lengthBytes) == 0;
         } finally {
+            POSIX.close(fd);
+        }
+    }
+
+    static void evict(final Path path, final long position, final long length) {
+        final int fd = POSIX == null || length <= 0 ? -1 : POSIX.open(path, O_RDONLY | O_CLOEXEC);
+        if (fd >= 0) {
+            POSIX.fadvise(fd, position, length, FADV_DONTNEED);
             POSIX.close(fd);
         }
     }

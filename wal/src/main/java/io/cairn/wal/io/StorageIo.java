@@ -117,6 +117,16 @@ public interface StorageIo {
     long usableSpaceBytes(Path dir);
 
     /**
+     * Asks the system to drop the clean, unmapped pages of a range from its cache. A hint, which never fails.
+     *
+     * @param file     a file.
+     * @param position of the range.
+     * @param length   of the range; 0 or less for none.
+     */
+    default void evict(final Path file, final long position, final long length) {
+    }
+
+    /**
      * Draws an id for a log or a history. A simulated disk may seed it.
      *
      * @return a positive random number.
