@@ -303,7 +303,7 @@ public final class CairnClient implements AutoCloseable {
 
     private EmbeddedClient newLink() {
         requireOpen();
-        return new EmbeddedClient(agent.newLink(isInvoker ? this::doWork : CairnClient::nothing), null);
+        return new EmbeddedClient(agent.newLink(isInvoker ? this::doWork : CairnClient::nothing, isInvoker), null);
     }
 
     private static void nothing() {

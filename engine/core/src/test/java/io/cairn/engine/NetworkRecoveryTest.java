@@ -88,7 +88,7 @@ final class NetworkRecoveryTest {
         members.launch(dir, false, 1);
         final RemoteAgent agent = new RemoteAgent(
             members.context().conclude(), DriverMode.INVOKER, this::newClientDriver, error -> { }, SystemNanoClock.INSTANCE);
-        final EmbeddedClient client = new EmbeddedClient(agent.newLink(agent::doWork), null);
+        final EmbeddedClient client = new EmbeddedClient(agent.newLink(agent::doWork, true), null);
         try (KeyValueStore store = new EmbeddedKeyValueStore(client, SESSION_NS, true, null)) {
             store.put(KEY, bytes("1"));
             Thread.currentThread().interrupt();

@@ -238,11 +238,12 @@ public final class RemoteAgent implements Agent {
     /**
      * Any thread: a new link for a client.
      *
-     * @param driver what the client runs before it reads replies: this agent in invoker mode, or nothing.
+     * @param driver    what the client runs before it reads replies: this agent in invoker mode, or nothing.
+     * @param isInvoker true if the application polls this agent.
      * @return what ties the client to it.
      */
-    public ClientLink newLink(final Runnable driver) {
-        final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings));
+    public ClientLink newLink(final Runnable driver, final boolean isInvoker) {
+        final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings), new SendDelay(isInvoker));
         submit(() -> links.add(link));
         return new ClientLink(
             link.ingress(), link.channel(), settings.inFlightMax(), () -> !closed, this::isClosed, this::signal, driver, () -> remove(link));

@@ -60,6 +60,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private final RemoteAgent agent;
     private final RemoteSettings settings;
     private final LeaderSearch search;
+    private final SendDelay delay;
     private final ManyToOneRingBuffer ingress;
     private final ClientChannel channel;
     private final RequestStore store;
@@ -77,10 +78,11 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private long sessionTimeoutNs;
     private long sessionSentNs;
 
-    RemoteLink(final RemoteAgent agent, final RemoteSettings settings, final LeaderSearch search) {
+    RemoteLink(final RemoteAgent agent, final RemoteSettings settings, final LeaderSearch search, final SendDelay delay) {
         this.agent = agent;
         this.settings = settings;
         this.search = search;
+        this.delay = delay;
         ingress = new ManyToOneRingBuffer(newRingMemory(settings.bufferLength()));
         final OneToOneRingBuffer replies = new OneToOneRingBuffer(newRingMemory(settings.bufferLength()));
         // A little less than the ring holds: members from before they bounded their answers themselves then have room for their own header.
@@ -126,7 +128,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             work += connection == null ? 0 : 1 + converse();
         }
         work += ingress.controlledRead(this, TAKE_LIMIT);
-        if (connected && !redirecting) {
+        if (connected && !redirecting && !delay.holds(outstanding, store.tail() - next, nowNs)) {
             work += send();
         }
         if (connected && !redirecting) {
@@ -308,6 +310,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
                 sessionSentNs = nowNs;
             }
         }
+        delay.onSent(nowNs);
         outstanding += (int)(to - next);
         next = to;
         return true;
