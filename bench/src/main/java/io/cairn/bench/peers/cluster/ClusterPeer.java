@@ -9,6 +9,7 @@ import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
 import org.agrona.IoUtil;
+import org.agrona.concurrent.SleepingIdleStrategy;
 import org.agrona.concurrent.YieldingIdleStrategy;
 
 import java.io.IOException;
@@ -32,6 +33,7 @@ final class ClusterPeer implements Peer {
     static final int MANY = 1_000;
     private static final int BUSY = 5;
     private static final String PUT = "put";
+    private static final long CLIENT_SLEEP_NS = 100_000;
     private static final long KEEP_ALIVE_MS = 20;
 
     private final String name;
@@ -142,11 +144,14 @@ final class ClusterPeer implements Peer {
             session.closed(puts, keys, 1, 1 + plan.compileNs() / 4, Long.MAX_VALUE);
         }
         final long rate = turn.plan().rate();
+        // A client that only yields can take a whole core from the members. Which way is faster depends on the product.
+        final LoadSession sleeping = turn.session(members.target(), IN_FLIGHT_MAX, new SleepingIdleStrategy(CLIENT_SLEEP_NS));
         return List.of(
             turn.closed(session, PUT, LoadOperation.PUT, 1),
             turn.open(session, PUT, LoadOperation.PUT, rate),
             turn.open(session, "busy put", LoadOperation.PUT, BUSY * rate),
-            turn.closed(session, PUT, LoadOperation.PUT, MANY));
+            turn.closed(session, PUT, LoadOperation.PUT, MANY),
+            turn.closed(sleeping, "put, client sleeps", LoadOperation.PUT, MANY));
     }
 
     @Override
