@@ -3,6 +3,7 @@ package io.cairn.wal;
 import io.cairn.wal.io.Advice;
 import io.cairn.wal.io.StorageIo;
 
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -40,9 +41,13 @@ final class SegmentEviction {
     void evictOld() {
         while (!cached.isEmpty() && isUnneeded(cached.peek())) {
             final Segment segment = cached.poll();
-            // Mapped pages would stay. The footer has the index, and recycling stores to the first slice through the mapping.
-            segment.region().advise(Advice.DONT_NEED);
-            storageIo.evict(segment.path(), SLICE_LENGTH, segment.limit() - SLICE_LENGTH);
+            // Null once the Syncer has deleted the file, which it does before it retires the segment.
+            final Path path = segment.path();
+            if (path != null) {
+                // Mapped pages would stay. The footer has the index, and recycling stores to the first slice through the mapping.
+                segment.region().advise(Advice.DONT_NEED);
+                storageIo.evict(path, SLICE_LENGTH, segment.limit() - SLICE_LENGTH);
+            }
         }
     }
 

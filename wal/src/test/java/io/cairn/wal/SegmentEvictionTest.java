@@ -73,6 +73,14 @@ final class SegmentEvictionTest {
         }
     }
 
+    @Test
+    void shouldSkipASegmentThatIsDeletedButNotRetiredYet() throws IOException {
+        appendUntil(2);
+        segments.get(0).path(null);
+        appendUntil(KEPT_SEGMENTS + 4);
+        assertFalse(isCached(segments.get(1).path()));
+    }
+
     private void appendUntil(final int segmentCount) {
         while (segments.size() < segmentCount) {
             final long index = fixture.append(RecordDescriptor.COMMAND, log.lastIndex() + 1, 1, PAYLOAD_BYTES);
