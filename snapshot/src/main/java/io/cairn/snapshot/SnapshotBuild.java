@@ -24,6 +24,10 @@ import java.util.List;
  */
 final class SnapshotBuild {
     private static final long UNCACHED_BYTES_MIN = 32L << 20;
+    /** A write that bypasses the system's cache waits for the device, so it has to be large. */
+    private static final int UNCACHED_WRITE_BYTES = 4 << 20;
+    /** Where page misses use the same device, they wait for such a write. */
+    private static final int SHARED_WRITE_BYTES = 512 << 10;
 
     private final SnapshotContext context;
     private final StorageIo io;
@@ -63,7 +67,7 @@ final class SnapshotBuild {
         publication.open();
         final PageHeader header = manifest.header();
         final Path dir = publication.directory();
-        pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes, this::bypassesCache);
+        pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes, this::uncachedBytes);
         pages.begin();
         machine = new MachineSink(context, dir, new MachineFileWriter(io, dir, header, buffers, context.syncIntervalBytes()));
     }
@@ -72,10 +76,17 @@ final class SnapshotBuild {
      * The system's page cache costs a copy, an allocation and a release for each page. That is wasted on a state so large that the system would
      * evict the pages before anybody reads them. A state that fits its own cache needs them only after a restart, so it saves that work in a hurry.
      */
-    private boolean bypassesCache() {
+    private int uncachedBytes() {
         final long liveBytes = (long)manifest.pages.livePages() * manifest.pages.pageSize();
-        return liveBytes > context.memoryBytes() / 2 ||
-            context.isHurried() && liveBytes < context.cacheBytes() && expectedBytes(manifest.pages) >= UNCACHED_BYTES_MIN;
+        if (exceedsSystemCache(context, liveBytes)) {
+            return SHARED_WRITE_BYTES;
+        }
+        final boolean isWorthIt = context.isHurried() && liveBytes < context.cacheBytes() && expectedBytes(manifest.pages) >= UNCACHED_BYTES_MIN;
+        return isWorthIt ? UNCACHED_WRITE_BYTES : 0;
+    }
+
+    static boolean exceedsSystemCache(final SnapshotContext context, final long liveBytes) {
+        return liveBytes > context.memoryBytes() / 2;
     }
 
     String name() {

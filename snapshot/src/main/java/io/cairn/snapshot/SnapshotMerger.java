@@ -48,7 +48,7 @@ final class SnapshotMerger {
             if (!chain.isValid()) {
                 throw new SnapshotException("damaged: " + SnapshotFinding.of(chain).get(0));
             }
-            opened = new ChainPages(chain, count);
+            opened = new ChainPages(chain, count, SnapshotBuild.exceedsSystemCache(context, top.liveBytes()));
             buffers.live().copyFrom(chain.live());
             buffers.stored().reset(chain.live().pageCount());
             opened.addTo(buffers.stored());

@@ -44,6 +44,7 @@ public final class PageLocations {
     private static final long DEVICE_READ_NS = TimeUnit.MICROSECONDS.toNanos(25);
     /** Many, because prefetches that work leave no slow read to renew them. */
     private static final int PREFETCHES_PER_DEVICE_READ = 1 << 16;
+    private static final int PREFETCHES_REMEMBERED = 256;
     /** Holds a JDK type only: a class of Cairn's in an application's thread would keep its class loader alive. */
     private static final ThreadLocal<ByteBuffer> BUFFER = new ThreadLocal<>();
 
@@ -59,6 +60,8 @@ public final class PageLocations {
     private boolean closed;
     /** Racy: a lost update costs one prefetch more or less. */
     private int prefetchCredit;
+    /** Places that were prefetched lately, by page id. A put asks on its caller's thread, when it is queued and when it is flushed. Racy too. */
+    private final long[] prefetched = new long[PREFETCHES_REMEMBERED];
 
     private static final class OpenFile {
         private final String snapshot;
@@ -284,9 +287,14 @@ public final class PageLocations {
     void prefetch(final int pageId) {
         final Extent extent = prefetchCredit > 0 ? extentOf(pageId) : null;
         final OpenFile file = extent == null ? null : extent.files[pageId & EXTENT_MASK];
-        if (file != null) {
+        if (file == null) {
+            return;
+        }
+        final long place = extent.places[pageId & EXTENT_MASK];
+        if (prefetched[pageId % PREFETCHES_REMEMBERED] != place) {
+            prefetched[pageId % PREFETCHES_REMEMBERED] = place;
             prefetchCredit--;
-            file.file.prefetch(PageFile.position((int)extent.places[pageId & EXTENT_MASK], pageSize), pageSize);
+            file.file.prefetch(PageFile.position((int)place, pageSize), pageSize);
         }
     }
 

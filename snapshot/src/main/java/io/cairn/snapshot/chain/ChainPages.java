@@ -5,9 +5,9 @@ import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageProvider;
+import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
-import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
@@ -21,15 +21,19 @@ import java.util.List;
  */
 public final class ChainPages implements PageProvider, AutoCloseable {
     private static final int BUFFER_LENGTH = 256 << 10;
+    /** The system does not read ahead for a read that bypasses its cache, so a large file is read in larger parts. */
+    private static final int UNCACHED_BUFFER_LENGTH_MAX = 4 << 20;
+    private static final int UNCACHED_READS_PER_FILE = 128;
+
     private final Element[] elements;
 
-    /** The pages that the top takes from the newest {@code count} elements of a chain. */
-    public ChainPages(final SnapshotChain chain, final int count) {
+    /** The pages that the top takes from the newest {@code count} elements of a chain, read past the system's page cache if that is asked for. */
+    public ChainPages(final SnapshotChain chain, final int count, final boolean bypassesCache) {
         final List<ChainElement> list = chain.elements().subList(0, count);
         elements = new Element[list.size()];
         try {
             for (int i = 0; i < elements.length; i++) {
-                elements[i] = new Element(list.get(i));
+                elements[i] = new Element(list.get(i), bypassesCache);
             }
         } catch (final RuntimeException e) {
             close();
@@ -73,26 +77,31 @@ public final class ChainPages implements PageProvider, AutoCloseable {
         private final StorageFile file;
         private final ByteBuffer memory;
         private final UnsafeBuffer buffer;
+        private final boolean bypassesCache;
         private final int pageSize;
         private final long endPosition;
         private long position;
         private int length;
 
-        Element(final ChainElement element) {
+        Element(final ChainElement element, final boolean bypassesCache) {
+            this.bypassesCache = bypassesCache;
             this.element = element;
             pages = new StoredPages(element, 0, element.assigned().pageCount());
             pageSize = element.header().pageSize();
             endPosition = PageFile.lengthBytes(element.header());
-            file = element.openPages();
-            memory = ByteBuffer.allocateDirect(BUFFER_LENGTH);
+            final long wantedLength = bypassesCache ? Long.highestOneBit(endPosition / UNCACHED_READS_PER_FILE) : 0;
+            memory = NativeMemory.allocate((int)Math.max(BUFFER_LENGTH, Math.min(UNCACHED_BUFFER_LENGTH_MAX, wantedLength)));
             buffer = new UnsafeBuffer(memory);
+            file = element.openPages();
         }
 
         int copy(final UnsafeBuffer dst, final int offset) {
             final long wanted = PageFile.position(pages.slot(), pageSize);
             if (wanted < position || wanted + pageSize > position + length) {
-                final int count = (int)Math.min(BUFFER_LENGTH / pageSize * pageSize, endPosition - wanted);
-                FileBytes.readFully(file, wanted, buffer, 0, count);
+                final int count = (int)Math.min(buffer.capacity(), endPosition - wanted);
+                if (!bypassesCache || !file.tryReadUncached(wanted, memory.slice(0, count))) {
+                    FileBytes.readFully(file, wanted, buffer, 0, count);
+                }
                 position = wanted;
                 length = count;
             }
@@ -109,8 +118,7 @@ public final class ChainPages implements PageProvider, AutoCloseable {
 
         void close() {
             file.close();
-            buffer.wrap(0, 0);
-            BufferUtil.free(memory);
+            NativeMemory.release(memory);
         }
     }
 }

@@ -8,7 +8,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -21,11 +21,9 @@ public final class PageFileWriter implements AutoCloseable {
     /** A gap is written as zeros up to this length and skipped from it on: one large write is cheaper than two with a seek between. */
     private static final int GAP_BYTES_MAX = 32 << 10;
 
-    /** A write that bypasses the system's cache waits for the device, so it has to be large. */
-    private static final int UNCACHED_SLICE_BYTES = 4 << 20;
 
     private final SnapshotBuffers buffers;
-    private final BooleanSupplier bypassesCache;
+    private final IntSupplier uncachedBytes;
     private final PageHeader header;
     private final PageBitmap stored;
     private final LongSupplier forceBytes;
@@ -47,11 +45,15 @@ public final class PageFileWriter implements AutoCloseable {
         void onPage(int pageId, int slot);
     }
 
-    /** Makes both files; the page sets must be in the buffers. Before each slice it asks whether to bypass the system's page cache. */
+    /**
+     * Makes both files; the page sets must be in the buffers.
+     *
+     * @param uncachedBytes asked before each slice: 0 to write through the system's page cache, else the length of a write that bypasses it.
+     */
     public PageFileWriter(
         final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final LongSupplier forceBytes,
-        final BooleanSupplier bypassesCache) {
-        this.bypassesCache = bypassesCache;
+        final IntSupplier uncachedBytes) {
+        this.uncachedBytes = uncachedBytes;
         this.buffers = buffers;
         this.forceBytes = forceBytes;
         this.header = header;
@@ -82,9 +84,10 @@ public final class PageFileWriter implements AutoCloseable {
 
     /** Writes the next pages, at most a buffer of them; returns bytes written. */
     public int writeSlice(final PageProvider provider) {
-        final boolean isUncached = bypassesCache.getAsBoolean();
+        final int uncachedLength = uncachedBytes.getAsInt();
+        final boolean isUncached = uncachedLength > 0;
         if (isUncached && uncachedSlice == null) {
-            uncachedSlice = new UnsafeBuffer(NativeMemory.allocate(UNCACHED_SLICE_BYTES));
+            uncachedSlice = new UnsafeBuffer(NativeMemory.allocate(uncachedLength));
         }
         final UnsafeBuffer slice = isUncached ? uncachedSlice : buffers.slice();
         final int pageSize = header.pageSize();

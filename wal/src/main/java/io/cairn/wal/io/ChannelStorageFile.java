@@ -18,7 +18,7 @@ final class ChannelStorageFile implements StorageFile {
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(128 << 10).asReadOnlyBuffer();
 
     private final ReadAhead readAhead;
-    private final DirectWrites direct;
+    private final DirectAccess direct;
     private final PolledReads polled;
     private final Path path;
     private final FileChannel channel;
@@ -32,7 +32,7 @@ final class ChannelStorageFile implements StorageFile {
         this.channel = InterruptedChannels.keptOpen(channel);
         this.writable = writable;
         readAhead = new ReadAhead(channel);
-        direct = new DirectWrites(path);
+        direct = new DirectAccess(path, writable);
         polled = new PolledReads(path);
     }
 
@@ -96,6 +96,11 @@ final class ChannelStorageFile implements StorageFile {
             throw MappedStorageIo.failure(path, length + " bytes cannot be read at " + position, failure);
         }
         return done == 0 && length > 0 ? -1 : done;
+    }
+
+    @Override
+    public boolean tryReadUncached(final long position, final ByteBuffer dst) {
+        return channel.isOpen() && direct.tryRead(position, dst.duplicate());
     }
 
     @Override

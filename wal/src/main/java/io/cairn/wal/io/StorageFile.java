@@ -70,6 +70,17 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
+     * Tries to fill a buffer without using the system's page cache, where the file system and the alignment allow it.
+     *
+     * @param position in a file that no other file replaces under its name; a multiple of 4,096, like the length and the address of the buffer.
+     * @param dst      filled from its position to its limit, neither of which moves.
+     * @return false if the caller has to {@link #read(long, ByteBuffer) read}, which also reports errors and the end of the file.
+     */
+    default boolean tryReadUncached(final long position, final ByteBuffer dst) {
+        return false;
+    }
+
+    /**
      * Asks the system to read a range into its cache, and does not wait. A hint, which may be ignored. Any thread.
      *
      * @param position in a file whose length no longer changes.

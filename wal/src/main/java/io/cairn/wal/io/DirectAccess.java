@@ -7,16 +7,27 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Writes to a file with {@code O_DIRECT}, through a second descriptor. An fsync of the first descriptor covers these writes. One thread. */
-final class DirectWrites {
+/** Reads and writes a file with {@code O_DIRECT}, through a second descriptor. An fsync of the first descriptor covers the writes. One thread. */
+final class DirectAccess {
     private static final int ALIGNMENT = 4096;
 
     private final Path path;
+    private final boolean isWritable;
     private FileChannel channel;
     private boolean isOff;
 
-    DirectWrites(final Path path) {
+    DirectAccess(final Path path, final boolean isWritable) {
         this.path = path;
+        this.isWritable = isWritable;
+    }
+
+    /**
+     * Fills a buffer from its position to its limit.
+     *
+     * @return false if the caller has to read all of it through the page cache, which also reports a short file or a failing disk.
+     */
+    boolean tryRead(final long position, final ByteBuffer dst) {
+        return tryTransfer(position, dst, false);
     }
 
     /**
@@ -25,15 +36,20 @@ final class DirectWrites {
      * @return false if the caller has to write all of it through the page cache, which also reports a full or failing disk.
      */
     boolean tryWrite(final long position, final ByteBuffer src) {
-        if (isOff || !src.isDirect() || (position | src.remaining() | src.alignmentOffset(src.position(), ALIGNMENT)) % ALIGNMENT != 0) {
+        return tryTransfer(position, src, true);
+    }
+
+    private boolean tryTransfer(final long position, final ByteBuffer buffer, final boolean isWrite) {
+        final int length = buffer.remaining();
+        if (isOff || !buffer.isDirect() || (position | length | buffer.alignmentOffset(buffer.position(), ALIGNMENT)) % ALIGNMENT != 0) {
             return false;
         }
         try {
             if (channel == null) {
-                channel = InterruptedChannels.keptOpen(FileChannel.open(path, StandardOpenOption.WRITE, directOption()));
+                final OpenOption mode = isWritable ? StandardOpenOption.WRITE : StandardOpenOption.READ;
+                channel = InterruptedChannels.keptOpen(FileChannel.open(path, StandardOpenOption.READ, mode, directOption()));
             }
-            final int length = src.remaining();
-            return channel.write(src, position) == length;
+            return (isWrite ? channel.write(buffer, position) : channel.read(buffer, position)) == length;
         } catch (final IOException | ReflectiveOperationException | UnsupportedOperationException refused) {
             isOff = true;
             return false;

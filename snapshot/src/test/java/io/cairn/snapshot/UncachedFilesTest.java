@@ -1,0 +1,91 @@
+package io.cairn.snapshot;
+
+import io.cairn.fsm.page.Tables;
+import io.cairn.snapshot.format.PageFile;
+import io.cairn.wal.io.MappedStorageIo;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+
+import static io.cairn.snapshot.StoreFixture.restore;
+import static io.cairn.snapshot.StoreFixture.settle;
+import static io.cairn.snapshot.StoreFixture.take;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Snapshots and merges of a state that exceeds the memory, on the real file system. They bypass its cache where their pages are aligned. */
+final class UncachedFilesTest {
+    private static final int KEYS = 8000;
+
+    private final SplittableRandom random = new SplittableRandom(1);
+
+    @TempDir
+    private Path dir;
+
+    @ParameterizedTest
+    @ValueSource(ints = {256, 4096, 32_768})
+    void shouldMergeAChainIntoTheSameState(final int pageSize) {
+        try (TestState state = newState(pageSize)) {
+            try (SnapshotStore store = newStore()) {
+                takeChain(store, state);
+                settle(store);
+
+                assertEquals(1, store.list().size());
+                assertTrue(store.list().get(0).base().isEmpty());
+            }
+            try (SnapshotStore store = newStore(); TestState restored = new TestState(restore(store).tables())) {
+                assertEquals(state.digest(), restored.digest());
+            }
+        }
+    }
+
+    @Test
+    void shouldNotMergeADamagedPage() throws IOException {
+        try (TestState state = newState(4096); SnapshotStore store = newStore()) {
+            final SnapshotManifest top = takeChain(store, state);
+            final Path file = dir.resolve(top.name()).resolve(PageFile.FILE_NAME);
+            final byte[] bytes = Files.readAllBytes(file);
+            bytes[bytes.length - 1] ^= 1;
+            Files.write(file, bytes);
+
+            settle(store);
+
+            assertFalse(Files.exists(file));
+            assertEquals(List.of(1L, 2L), StoreFixture.indexes(store));
+        }
+    }
+
+    private SnapshotStore newStore() {
+        return new SnapshotStore(new SnapshotContext().dir(dir).storageIo(new MappedStorageIo()).clusterId(42).spaceReserveBytes(0)
+            .rateBytesPerSecond(0).incrementPercentMax(100).mergeChainLength(2).fallback(false).verifyStructure(true).memory(4096, 4096).conclude());
+    }
+
+    private static TestState newState(final int pageSize) {
+        final Tables tables = new Tables(TestState.newArena(pageSize, 0));
+        tables.create("$a");
+        tables.create("$b");
+        return new TestState(tables);
+    }
+
+    private SnapshotManifest takeChain(final SnapshotStore store, final TestState state) {
+        final UnsafeBuffer bytes = new UnsafeBuffer(new byte[200]);
+        for (long key = 0; key < KEYS; key++) {
+            random.nextBytes(bytes.byteArray());
+            state.tables().table("$a").put(bytes, 0, Long.BYTES, bytes, 0, bytes.capacity());
+        }
+        take(store, state, 1, false);
+        state.change(random, 20, KEYS);
+        take(store, state, 2, true);
+        state.change(random, 20, KEYS);
+        return take(store, state, 3, true);
+    }
+}
