@@ -145,7 +145,7 @@ final class WriteBuffer {
     private long flushFirst(final int flushed) {
         if (flushed > 1) {
             for (int i = 0; i < flushed; i++) {
-                lookups.add(slots[i].tree, buffer, slots[i].offset, slots[i].keyLength);
+                lookups.addPut(slots[i].tree, buffer, slots[i].offset, slots[i].keyLength, StoredValue.PLAIN_HEADER + slots[i].valueLength);
             }
             lookups.load();
         }

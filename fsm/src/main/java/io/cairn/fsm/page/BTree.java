@@ -24,7 +24,7 @@ public final class BTree {
     /** Pages that are freed at once after subtrees were detached: all of them, for a small range. */
     private static final int DROP_STEPS = 64;
     private static final Outlined<BTree> PUT = (tree, unused) -> tree.putLoaded() ? 1 : 0;
-    private static final Outlined<BTree> DESCEND = (tree, unused) -> tree.descend();
+    private static final Outlined<BTree> DESCEND = (tree, routed) -> tree.descend(routed != 0);
     private static final Outlined<BTree> REINSERT = BTree::reinsert;
 
     /** Null unless other threads read this tree. */
@@ -454,7 +454,8 @@ public final class BTree {
         final long route = lookups == null ? LookupBatch.NO_ROUTE : lookups.takeRoute(key);
         long leaf = 0;
         int slot = 0;
-        if (route != LookupBatch.NO_ROUTE) {
+        final boolean isRouted = route != LookupBatch.NO_ROUTE;
+        if (isRouted) {
             leaf = path.follow(root.pageId, route);
             slot = LookupBatch.slotAt(route, 0);
         } else if (overwriteVersion == root.version && cataloguedEpoch == arena.epoch()) {
@@ -462,10 +463,19 @@ public final class BTree {
             leaf = path.pages[path.leafDepth];
             slot = overwriteIndex + 1;
         }
-        return leaf != 0 && SlottedPage.holds(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, 0);
+        return leaf != 0 && SlottedPage.holds(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, leaf != 0 && isRouted ? 1 : 0);
     }
 
-    private int descend() {
+    /** @param isRouted true if the path leads to a leaf that may cover the key. It does if it has keys on both sides. */
+    private int descend(final boolean isRouted) {
+        if (isRouted) {
+            final long guessed = path.pages[path.leafDepth];
+            final int index = SlottedPage.search(guessed, 0, key);
+            if (index != ~0 && index != ~SlottedPage.count(guessed)) {
+                return index;
+            }
+        }
+
         final long leaf = path.descend(root.pageId, key);
         return search.search(leaf, path.pageIds[path.leafDepth], key);
     }

@@ -70,12 +70,6 @@ final class LeafHints {
         return (short)(hashPart(hash) | slot << OFFSET_BITS | offset);
     }
 
-    /** The page begins as a copy of another: what is known of that one holds for it. */
-    void copy(final int fromPageId, final int toPageId) {
-        System.arraycopy(
-            extent(fromPageId), index(fromPageId, 0L), ownExtent(toPageId), index(toPageId, 0L), BUCKETS);
-    }
-
     static boolean matches(final int hint, final long hash) {
         return (hint & HASH_MASK) == hashPart(hash);
     }

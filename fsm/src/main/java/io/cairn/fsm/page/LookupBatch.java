@@ -44,6 +44,13 @@ public final class LookupBatch {
     private final long[] pages = new long[CAPACITY + 1];
     private final int[] levels = new int[CAPACITY + 1];
     private final long[] routes = new long[CAPACITY + 1];
+    private final BranchSearches searches;
+    private final int[] searchNumbers = new int[CAPACITY + 1];
+    /** 0 unless the key is that of a put. */
+    private final int[] valueLengths = new int[CAPACITY + 1];
+    /** The ids, and then the addresses, of the pages beside the leaves that a put will overfill or leave sparse. */
+    private final long[] siblings = new long[2 * CAPACITY];
+    private final int[] parentIds = new int[CAPACITY + 1];
     private final long[] hashes = new long[CAPACITY];
     private int count;
     /** The keys from the first to before the second have routes that were not asked for yet. */
@@ -65,6 +72,7 @@ public final class LookupBatch {
         this.arena = arena;
         this.livePagesMin = livePagesMin;
         pageSize = arena.pageSize();
+        searches = new BranchSearches(CAPACITY, pageSize);
         touching = SlottedPage.hasTouchedLength(pageSize);
         for (int i = 0; i < keys.length; i++) {
             keys[i] = new KeyBuffer(PageDescriptor.keyLengthMax(pageSize));
@@ -85,6 +93,20 @@ public final class LookupBatch {
      * @param keyLength of the key.
      */
     public void add(final BTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
+        addPut(tree, keyBuffer, keyOffset, keyLength, 0);
+    }
+
+    /**
+     * The same for a put, which may also need the siblings of its leaf.
+     *
+     * @param tree        of this arena.
+     * @param keyBuffer   that holds the key.
+     * @param keyOffset   of the key.
+     * @param keyLength   of the key.
+     * @param valueLength of the new value.
+     */
+    public void addPut(final BTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength, final int valueLength) {
+        valueLengths[count] = valueLength;
         if (tree.lookups != this) {
             tree.lookups = this;
         }
@@ -100,6 +122,7 @@ public final class LookupBatch {
      * @param keyLength of the key.
      */
     public void add(final ReadTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
+        valueLengths[count] = 0;
         add(tree.root(), keyBuffer, keyOffset, keyLength);
     }
 
@@ -160,17 +183,17 @@ public final class LookupBatch {
             int height = 0;
             for (int i = from; i < to; i++) {
                 pageIds[i] = roots[i].pageId;
+                parentIds[i] = NULL_PAGE;
                 pages[i] = pageIds[i] == NULL_PAGE ? 0 : arena.address(pageIds[i]);
                 levels[i] = pages[i] == 0 ? 0 : PageDescriptor.level(pages[i]);
                 routes[i] = levels[i] < ROUTE_LEVELS ? 0 : NO_ROUTE;
                 height = Math.max(height, levels[i]);
             }
-            for (int level = height; level > 0; level--) {
+            for (int level = height; level > 1; level--) {
                 chooseChildren(from, to, level);
-                if (level > 1) {
-                    touchBranches(from, to, level - 1);
-                }
+                findBranches(from, to, level - 1);
             }
+            chooseLeaves(from, to);
             for (int i = from; i < to; i++) {
                 if (pageIds[i] != NULL_PAGE && arena.addressIfCached(pageIds[i]) == 0) {
                     isReading = true;
@@ -197,16 +220,41 @@ public final class LookupBatch {
     private void chooseChildren(final int from, final int to, final int level) {
         for (int i = from; i < to; i++) {
             if (levels[i] == level) {
-                final int index = SlottedPage.childIndex(pages[i], keys[i]);
-                routes[i] |= (long)index << level * ROUTE_BITS;
-                pageIds[i] = SlottedPage.child(pages[i], index);
-                levels[i]--;
+                enterChild(i, SlottedPage.childIndex(pages[i], keys[i]));
             }
         }
     }
 
-    /** Each loop is short and has no branch that depends on what it loads, so that the processor runs ahead through it. */
-    private void touchBranches(final int from, final int to, final int level) {
+    /** Unlike the levels above it, the last level of branches does not stay in the processor's cache. */
+    private void chooseLeaves(final int from, final int to) {
+        long sum = 0;
+        for (int i = from; i < to; i++) {
+            sum += levels[i] == 1 ? UnsafeApi.getLong(pages[i]) + UnsafeApi.getLong(pages[i] + pageSize - Long.BYTES) : 0;
+        }
+        touched = sum;
+
+        searches.clear();
+        for (int i = from; i < to; i++) {
+            if (levels[i] == 1) {
+                searchNumbers[i] = searches.add(pages[i], keys[i]);
+            }
+        }
+        searches.run();
+        for (int i = from; i < to; i++) {
+            if (levels[i] == 1) {
+                enterChild(i, searches.childIndex(searchNumbers[i], keys[i]));
+            }
+        }
+    }
+
+    private void enterChild(final int key, final int index) {
+        parentIds[key] = pageIds[key];
+        routes[key] |= (long)index << levels[key] * ROUTE_BITS;
+        pageIds[key] = SlottedPage.child(pages[key], index);
+        levels[key]--;
+    }
+
+    private void findBranches(final int from, final int to, final int level) {
         for (int i = from; level == 1 && to - from > 1 && i < to; i++) {
             if (levels[i] == level && arena.addressIfCached(pageIds[i]) == 0) {
                 arena.memory().prefetch(pageIds[i]);
@@ -217,18 +265,9 @@ public final class LookupBatch {
                 pages[i] = arena.address(pageIds[i]);
             }
         }
-        if (level == 1) {
-            long sum = 0;
-            for (int i = from; i < to; i++) {
-                sum += levels[i] == level ? SlottedPage.prefetchBranch(pages[i], pageSize) : 0;
-            }
-            for (int i = from; i < to; i++) {
-                sum += levels[i] == level ? SlottedPage.prefetchBlock(pages[i], keys[i], pageSize) : 0;
-            }
-            touched = sum;
-        }
     }
 
+    /** Each loop is short and has no branch that depends on what it loads, so that the processor runs ahead through it. */
     private void touchLeaves() {
         int moves = 0;
         for (int i = 0; i < count; i++) {
@@ -246,20 +285,43 @@ public final class LookupBatch {
         touched = sum;
     }
 
+    /** Assumes that the put replaces a value. @return the new number of siblings. */
+    private int addSiblings(final int key, final int index, final int siblingCount) {
+        final int growth = valueLengths[key] - LeafValues.inlineLength(SlottedPage.value(SlottedPage.slot(pages[key], index)));
+        final int usedLength = SlottedPage.usedLength(pages[key], pageSize) + growth;
+        final boolean isReshaped = usedLength > pageSize | usedLength < pageSize / 2 & growth < 0;
+        final long parent = isReshaped && parentIds[key] != NULL_PAGE ? arena.addressIfCached(parentIds[key]) : 0;
+        final int child = slotAt(routes[key], 1);
+        if (parent == 0 || SlottedPage.isLeaf(parent) || child >= SlottedPage.count(parent)) {
+            return siblingCount;
+        }
+        siblings[siblingCount] = SlottedPage.child(parent, Math.max(0, child - 1));
+        siblings[siblingCount + 1] = SlottedPage.child(parent, Math.min(SlottedPage.count(parent) - 1, child + 1));
+        return siblingCount + 2;
+    }
+
     private void touchEntries() {
+        int siblingCount = 0;
         for (int i = 0; i < count; i++) {
             hashes[i] = LeafHints.hash(keys[i]);
             if (pages[i] != 0) {
                 final int index = SlottedPage.probableIndex(pages[i], keys[i], pageSize);
                 routes[i] |= index;
+                siblingCount = valueLengths[i] == 0 ? siblingCount : addSiblings(i, index, siblingCount);
                 pages[i] += Math.min(SlottedPage.heapOffset(SlottedPage.slot(pages[i], index)), pageSize - ENTRY_LENGTH);
             }
+        }
+        for (int i = 0; i < siblingCount; i++) {
+            siblings[i] = arena.addressIfCached((int)siblings[i]);
         }
         long sum = 0;
         for (int i = 0; i < count; i++) {
             final long entry = pages[i];
             sum += entry == 0 ? 0 :
                 UnsafeApi.getLong(entry) + UnsafeApi.getLong(entry + LINE_LENGTH) + UnsafeApi.getLong(entry + ENTRY_LENGTH - Long.BYTES);
+        }
+        for (int i = 0; i < siblingCount; i++) {
+            sum += siblings[i] == 0 ? 0 : UnsafeApi.getLong(siblings[i]);
         }
         touched = sum;
     }

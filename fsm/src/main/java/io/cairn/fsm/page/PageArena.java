@@ -396,7 +396,6 @@ public final class PageArena implements AutoCloseable {
         UnsafeApi.copyMemory(original, copy, pageSize);
         PageDescriptor.epoch(copy, epoch);
         PageDescriptor.pageId(copy, copyId);
-        hints.copy(pageId, copyId);
         retire(pageId);
         return copyId;
     }

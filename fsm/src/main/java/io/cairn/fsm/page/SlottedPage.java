@@ -182,16 +182,6 @@ final class SlottedPage {
         return loaded;
     }
 
-    /** After {@link #prefetchBranch}: loads the block of slots in which the search for a key will end. */
-    static long prefetchBlock(final long page, final KeyBuffer key, final int pageSize) {
-        final int count = Math.min(count(page), (pageSize - HEADER_LENGTH) / SLOT_LENGTH);
-        final int first = 1 + BLOCK * blocksBelow(page + HEADER_LENGTH, 1, count, key.head(Math.min(prefixLength(page), key.length)) >>> 1);
-        final int at = HEADER_LENGTH + first * SLOT_LENGTH;
-        final int mask = pageSize - 1;
-        return UnsafeApi.getLong(page + (at & mask)) + UnsafeApi.getLong(page + (at + 64 & mask)) + UnsafeApi.getLong(page + (at + 128 & mask)) +
-            UnsafeApi.getLong(page + (at + 192 & mask));
-    }
-
     /** Loads the first lines of a slot's entry, so that the misses of key and value overlap. Stays inside the page whatever the slot holds. */
     static long prefetchEntry(final long page, final long slot, final int pageSize) {
         final int offset = heapOffset(slot);

@@ -49,13 +49,14 @@ class LeafHintsTest {
     }
 
     @Test
-    void shouldKeepWhatIsKnownOfAPageWhenItIsCopied() {
+    void shouldLearnAboutACopyAndKeepWhatIsKnownOfTheOriginal() {
         load();
         tree.get(key(7), 0, 16, value, 0, 100);
         tables.freeze();
         final int before = leafOf(7);
         tree.put(key(7), 0, 16, value, 0, 100);
         assertTrue(before != leafOf(7), "the leaf was not copied");
+        assertEquals(100, tree.get(key(7), 0, 16, value, 0, 100));
         assertHinted(7);
         assertTrue(LeafHints.matches(hints.get(before, LeafHints.hash(sought)), LeafHints.hash(sought)));
     }

@@ -73,7 +73,7 @@ class LookupBatchTest {
                 dropped.put(randomKey(random), 0, 16, value, 0, 100);
             }
             for (int i = 0; i < LookupBatch.CAPACITY; i++) {
-                lookups.add(dropped, randomKey(random), 0, 16);
+                lookups.addPut(dropped, randomKey(random), 0, 16, random.nextInt(3) * 200);
             }
             tables.drop("dropped");
             for (int i = 0; i < 10; i++) {
