@@ -22,7 +22,6 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class LogAppender {
     private static final int STAGE_LENGTH_MIN = 1 << 20;
-    private static final int COPY_BY_WORD_MAX = 256;
     private static final int RESERVE_MAX = 64 << 10;
     private static final int RESERVE_SHARE = 16;
 
@@ -131,7 +130,8 @@ final class LogAppender {
         if (stage != null) {
             UnsafeApi.putLong(paddedAt, 0L);
         }
-        copy(payload.byteArray(), payload.addressOffset() + payloadOffset, target + RecordDescriptor.HEADER_LENGTH, payloadLength);
+        UnsafeApi.copyMemory(
+            payload.byteArray(), payload.addressOffset() + payloadOffset, null, target + RecordDescriptor.HEADER_LENGTH, payloadLength);
         putHeader(target, recordLength | (long)(type & 0xFFFF) << 32 | (long)flags << 48, index, term, timestampMs, payloadCrc);
         offset = at + alignedLength;
         nextIndex = index + 1;
@@ -159,20 +159,6 @@ final class LogAppender {
         UnsafeApi.putLong(target + RecordDescriptor.PREV_CHAIN_OFFSET, prevChain & 0xFFFF_FFFFL | (long)floorLag << 32);
         UnsafeApi.putLongRelease(null, target, lengthTypeFlags);
         chain = newChain;
-    }
-
-    private static void copy(final byte[] array, final long from, final long to, final int length) {
-        if (length > COPY_BY_WORD_MAX) {
-            UnsafeApi.copyMemory(array, from, null, to, length);
-            return;
-        }
-        int i = 0;
-        for (; i + 8 <= length; i += 8) {
-            UnsafeApi.putLong(to + i, UnsafeApi.getLongUnaligned(array, from + i));
-        }
-        for (; i < length; i++) {
-            UnsafeApi.putByte(to + i, UnsafeApi.getByte(array, from + i));
-        }
     }
 
     /**

@@ -21,6 +21,10 @@ import java.nio.file.Path;
  * does not.
  */
 final class LogForcer {
+    /** Each record that is walked is a cache miss. A longer group is entered through the sparse index. */
+    private static final int WALKED_RECORDS_MAX = 256;
+    private static final int MAPPED_TAIL_BYTES = 128 << 10;
+
     private final StorageIo storageIo;
     private final Path dir;
     private final ForceMethod method;
@@ -116,7 +120,9 @@ final class LogForcer {
                     break;
                 } else {
                     activate(segment);
+                    final int from = offset;
                     advanceTo(target);
+                    letGo(from, offset);
                     mark(segment);
                     forceRecords(segment, offset);
                 }
@@ -142,6 +148,14 @@ final class LogForcer {
     private void advanceTo(final long last) {
         final long address = segment.address();
         int at = offset;
+        if (last - index > WALKED_RECORDS_MAX && !faulty.isAnyIn(segment)) {
+            final int indexedAt = segment.index().offsetBefore(last);
+            final long indexed = indexedAt > at ? UnsafeApi.getLong(address + indexedAt + RecordDescriptor.INDEX_OFFSET) : 0;
+            if (indexed > index && indexed <= last) {
+                at = indexedAt;
+                index = indexed - 1;
+            }
+        }
         int lastAt = -1;
         while (index < last) {
             final int length = UnsafeApi.getInt(address + at);
@@ -212,6 +226,13 @@ final class LogForcer {
     private void letGo(final Segment full) {
         if (method != ForceMethod.PWRITE_FDATASYNC) {
             full.region().advise(Advice.DONT_NEED);
+        }
+    }
+
+    /** The same for a long group, without the pages at its end, which the appender and the readers are using. */
+    private void letGo(final int from, final int until) {
+        if (method != ForceMethod.PWRITE_FDATASYNC && until - from > 2 * MAPPED_TAIL_BYTES) {
+            segment.region().dropPageTable(from, until - MAPPED_TAIL_BYTES - from);
         }
     }
 

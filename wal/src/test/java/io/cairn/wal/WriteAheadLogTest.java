@@ -56,6 +56,27 @@ class WriteAheadLogTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(ForceMethod.class)
+    void shouldMarkAndSealGroupsOfThousandsOfRecords(final ForceMethod method) {
+        final LogFixture fixture = new LogFixture(dir);
+        fixture.method = method;
+        long last = 0;
+        for (int life = 0; life < 2; life++) {
+            try (WriteAheadLog log = new WriteAheadLog(fixture.context().segmentBytes(1 << 20).conclude())) {
+                fixture.log = log;
+                assertEquals(List.of(), log.recovery().findings());
+                for (final int count : new int[] {257, 3_000, 1, 12_000, 300}) {
+                    fixture.appendAll(last + 1, last + count, 1);
+                    last += count;
+                    assertEquals(count, log.force());
+                }
+                fixture.checkAll(1, last, 1);
+            }
+            assertTrue(WalVerifier.verify(fixture.storageIo, dir).isGood());
+        }
+    }
+
     @Test
     void shouldNotShowEntriesToReadersBeforeTheyArePublished() {
         final LogFixture fixture = new LogFixture(dir);

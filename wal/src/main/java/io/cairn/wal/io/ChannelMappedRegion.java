@@ -75,6 +75,12 @@ final class ChannelMappedRegion implements MappedRegion {
         advise(Advice.WILL_NEED, offset, Math.min(length, buffer.capacity() - offset));
     }
 
+    @Override
+    public void dropPageTable(final int offset, final int length) {
+        buffer.boundsCheck(offset, length);
+        advise(Advice.DONT_NEED, offset, length);
+    }
+
     private void advise(final Advice advice, final int offset, final int length) {
         final long from = PAGES.alignDown(buffer.addressOffset() + offset);
         final long until = buffer.addressOffset() + offset + length;

@@ -65,6 +65,15 @@ public interface MappedRegion extends AutoCloseable {
     }
 
     /**
+     * Takes the pages of a range out of this process's page table, as {@link Advice#DONT_NEED} does. The file keeps their bytes. A hint.
+     *
+     * @param offset in bytes from the start of the region.
+     * @param length in bytes.
+     */
+    default void dropPageTable(final int offset, final int length) {
+    }
+
+    /**
      * Unmaps. Closing twice is harmless.
      */
     @Override
