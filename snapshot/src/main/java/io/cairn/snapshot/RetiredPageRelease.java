@@ -18,12 +18,20 @@ final class RetiredPageRelease {
     private final CachedPages cached;
     private final PageFileWriter pages;
     private final UnpublishedFile file;
+    /** Of the pages that were written, in that order. */
+    private final int[] checksums;
+    private int writtenPages;
     private int passedPages;
 
     RetiredPageRelease(final CachedPages cached, final SnapshotBuild build) {
         this.cached = cached;
         pages = build.pages();
+        checksums = new int[pages.stored().cardinality()];
         file = new UnpublishedFile(build.name(), build::openPages);
+    }
+
+    void onPageWritten(final int checksum) {
+        checksums[writtenPages++] = checksum;
     }
 
     /** After each slice. */
@@ -33,7 +41,7 @@ final class RetiredPageRelease {
         final boolean isDue = synced > passedPages && (synced == stored || synced - passedPages >= stored / PASSES_MAX);
         if (isDue && cached.retiredPages() * SHARE_MIN >= pages.stored().pageCount()) {
             passedPages = synced;
-            pages.forEachSynced((pageId, slot) -> cached.onSynced(pageId, file, slot));
+            pages.forEachSynced((pageId, rank, slot) -> cached.onSynced(pageId, file, slot, checksums[rank]));
             cached.evictRetired(pageId -> !pages.isAhead(pageId));
         }
     }

@@ -317,7 +317,11 @@ public final class SnapshotWriter {
             throw new SnapshotException("page " + pageId + " in memory says it is page " + PageDescriptor.pageId(address) + " of epoch " +
                 PageDescriptor.epoch(address) + ": the pages in memory are damaged, restart from the last snapshot");
         }
-        return Checksums.of(address, arena.pageSize());
+        final int checksum = Checksums.of(address, arena.pageSize());
+        if (retired != null) {
+            retired.onPageWritten(checksum);
+        }
+        return checksum;
     }
 
     private void fail(final RuntimeException cause) {

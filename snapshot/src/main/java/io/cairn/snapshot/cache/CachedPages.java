@@ -5,7 +5,6 @@ import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.chain.SnapshotChain;
-import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.PageBitmap;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
@@ -362,10 +361,10 @@ public final class CachedPages implements PageMemory {
     }
 
     /** A page of a root that is still pinned is in the fsynced part of its snapshot. If it is retired, it can be evicted now. Store's thread. */
-    public void onSynced(final int pageId, final UnpublishedFile file, final int slot) {
+    public void onSynced(final int pageId, final UnpublishedFile file, final int slot, final int checksum) {
         final long entry = entry(pageId);
         if (entry > 0 && (entry & STATE) == RETAINED) {
-            locations.placeUnpublished(pageId, file, slot, Checksums.of(entry & ADDRESS, pool.pageSize));
+            locations.placeUnpublished(pageId, file, slot, checksum);
             markClean(pageId);
         }
     }

@@ -21,7 +21,6 @@ public final class PageFileWriter implements AutoCloseable {
     /** A gap is written as zeros up to this length and skipped from it on: one large write is cheaper than two with a seek between. */
     private static final int GAP_BYTES_MAX = 32 << 10;
 
-
     private final SnapshotBuffers buffers;
     private final IntSupplier uncachedBytes;
     private final PageHeader header;
@@ -42,7 +41,8 @@ public final class PageFileWriter implements AutoCloseable {
     /** Told where a page is in the file. */
     @FunctionalInterface
     public interface SlotConsumer {
-        void onPage(int pageId, int slot);
+        /** @param rank the number of pages that were written before it. */
+        void onPage(int pageId, int rank, int slot);
     }
 
     /**
@@ -150,7 +150,7 @@ public final class PageFileWriter implements AutoCloseable {
     /** Gives the pages that are written and fsynced. */
     public void forEachSynced(final SlotConsumer consumer) {
         for (int rank = 0, page = stored.next(0); rank < syncedPages; rank++, page = stored.next(page + 1)) {
-            consumer.onPage(page, header.isDense() ? rank : page);
+            consumer.onPage(page, rank, header.isDense() ? rank : page);
         }
     }
 

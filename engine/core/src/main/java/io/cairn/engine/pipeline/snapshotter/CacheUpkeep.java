@@ -41,6 +41,7 @@ final class CacheUpkeep {
     private final EngineStatistics statistics;
     private final CopyForecast copies = new CopyForecast();
     private long retiredBytesBefore;
+    private boolean hadTooManyCopies;
     private boolean isUnderPressure;
     private long dirtyNs;
 
@@ -80,11 +81,13 @@ final class CacheUpkeep {
     /** Before the state is frozen. Old versions that views keep are no reason to hurry. */
     void onSnapshotBegun() {
         retiredBytesBefore = retiredBytes();
+        hadTooManyCopies = false;
     }
 
-    /** Whether copy-on-write during this snapshot takes too much memory. */
+    /** Whether copy-on-write during this snapshot has taken too much memory. Slowing down again would only cause more copies. */
     boolean hasTooManyCopies() {
-        return retiredBytes() - retiredBytesBefore > Math.max(RETIRED_BYTES_MIN, store.liveBytes() / 5);
+        hadTooManyCopies |= retiredBytes() - retiredBytesBefore > Math.max(RETIRED_BYTES_MIN, store.liveBytes() / 5);
+        return hadTooManyCopies;
     }
 
     private long retiredBytes() {
