@@ -15,6 +15,7 @@ import io.cairn.engine.net.auth.Gate;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
+import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentInvoker;
 import org.agrona.concurrent.AgentTerminationException;
 import org.agrona.concurrent.BackoffIdleStrategy;
@@ -82,6 +83,8 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private final PathFaults pathFaults;
     /** Of the current driver; null for an external one. */
     private DriverSockets sockets;
+    /** Null unless the current driver is an invoked one. */
+    private DatagramBurst burst;
     /** The first of a member's ports, known before any is opened; 0 on a client. */
     private int basePort;
     private int mtuLength;
@@ -151,6 +154,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         directory = place.get();
         try {
             driver = mode == DriverMode.EXTERNAL ? null : launchOrLeaveNothing();
+            burst = mode == DriverMode.INVOKER ? new DatagramBurst(driver.sharedAgentInvoker().agent()) : null;
             aeron = connect();
         } catch (final RuntimeException ex) {
             dismantle();
@@ -250,12 +254,15 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         if (mode == DriverMode.INVOKER) {
             final AgentInvoker invoker = driver.sharedAgentInvoker();
             for (int i = 0, turn = 1; i < driverTurns && turn > 0; i++) {
-                turn = turn(invoker, driver.context().errorHandler());
+                turn = turn(invoker, invoker.agent(), driver.context().errorHandler());
+                if (i == 0 && turn >= DatagramBurst.FULL_BYTES && online) {
+                    work += turn(invoker, burst, driver.context().errorHandler());
+                }
                 work += turn;
             }
         }
         if (online) {
-            work += turn(aeron.conductorAgentInvoker(), aeron.context().errorHandler());
+            work += turn(aeron.conductorAgentInvoker(), aeron.conductorAgentInvoker().agent(), aeron.context().errorHandler());
         }
         if (online && complaint != null) {
             examine();
@@ -269,13 +276,13 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     /** As the invoker does it, but that it stops for good where an interrupt comes in the middle of a turn. */
-    private int turn(final AgentInvoker invoker, final ErrorHandler handler) {
+    private int turn(final AgentInvoker invoker, final Agent agent, final ErrorHandler handler) {
         if (!invoker.isRunning()) {
             lose(new AeronException("it was closed"));
             return 0;
         }
         try {
-            return invoker.agent().doWork();
+            return agent.doWork();
         } catch (final AgentTerminationException ex) {
             lose(complaint == null ? ex : complaint);
         } catch (final Exception ex) {
@@ -355,6 +362,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         CloseHelper.quietCloseAll(aeron, driver);
         aeron = null;
         driver = null;
+        burst = null;
     }
 
     private boolean isDriverThere() {

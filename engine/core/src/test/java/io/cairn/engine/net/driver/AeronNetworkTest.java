@@ -1,6 +1,9 @@
 package io.cairn.engine.net.driver;
 
 import io.aeron.Aeron;
+import io.aeron.AeronCounters;
+import io.aeron.Publication;
+import io.aeron.Subscription;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.cairn.engine.client.EngineException;
@@ -9,6 +12,8 @@ import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.net.auth.Gate;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.concurrent.status.CountersReader;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -98,6 +104,29 @@ final class AeronNetworkTest {
         assertTrue(Files.exists(dir.resolve("aeron-1").resolve("cnc.dat")));
         assertNotNull(network.subscribe(CHANNEL, 7));
         assertTrue(errors.get(0).getMessage().contains("its files in " + dir.resolve("aeron-0") + " were removed"), errors.get(0).getMessage());
+    }
+
+    @Test
+    void shouldSendManyDatagramsInOneTurn() {
+        final Aeron aeron = launch(DriverMode.INVOKER, this::newDirectory);
+        final Subscription subscription = network.subscribe("aeron:udp?endpoint=127.0.0.1:0", 7);
+        invokeUntil(() -> subscription.resolvedEndpoint() != null);
+        final Publication publication = aeron.addPublication("aeron:udp?term-length=256k|mtu=1216|endpoint=" + subscription.resolvedEndpoint(), 7);
+        invokeUntil(() -> publication.offer(new UnsafeBuffer(new byte[24_000])) > 0);
+
+        network.invoke(1);
+
+        final CountersReader counters = aeron.countersReader();
+        final int sent = counters.findByTypeIdAndRegistrationId(AeronCounters.DRIVER_SENDER_POSITION_TYPE_ID, publication.registrationId());
+        assertEquals(publication.position(), counters.getCounterValue(sent));
+    }
+
+    private void invokeUntil(final BooleanSupplier condition) {
+        final long startNs = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() - startNs < PATIENCE_NS, "the driver made no progress");
+            network.invoke(1);
+        }
     }
 
     @Test

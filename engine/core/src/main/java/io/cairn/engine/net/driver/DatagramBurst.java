@@ -1,0 +1,59 @@
+package io.cairn.engine.net.driver;
+
+import io.aeron.driver.Receiver;
+import io.aeron.driver.Sender;
+import io.cairn.wal.io.Fallbacks;
+import org.agrona.concurrent.Agent;
+import org.agrona.concurrent.CompositeAgent;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.InaccessibleObjectException;
+import java.util.Arrays;
+
+/**
+ * Sends, and then receives, a run of full datagrams. A duty cycle of an invoked media driver moves one datagram for each stream, but polls every
+ * socket and runs the conductor. Owner: the thread that invokes the driver.
+ */
+final class DatagramBurst implements Agent {
+    /** The driver counts bytes as its work. After so many, more are likely to wait. */
+    static final int FULL_BYTES = 1_024;
+
+    private static final int DATAGRAMS_MAX = 32;
+
+    private final Agent[] agents;
+
+    /** @param driver all agents of an invoked driver. */
+    DatagramBurst(final Agent driver) {
+        agents = Arrays.stream(partsOf(driver)).filter(agent -> agent instanceof Sender || agent instanceof Receiver).toArray(Agent[]::new);
+        if (agents.length == 0) {
+            Fallbacks.report("aeron-bursts", "datagrams are moved one at a time, which is slower; put the supported Aeron version on the class path");
+        }
+    }
+
+    private static Agent[] partsOf(final Agent driver) {
+        try {
+            final Field field = CompositeAgent.class.getDeclaredField("agents");
+            field.setAccessible(true);
+            return (Agent[])field.get(driver);
+        } catch (final ReflectiveOperationException | InaccessibleObjectException | IllegalArgumentException | ClassCastException ex) {
+            return new Agent[0];
+        }
+    }
+
+    @Override
+    public int doWork() throws Exception {
+        int work = 0;
+        for (final Agent agent : agents) {
+            for (int i = 0, bytes = FULL_BYTES; i < DATAGRAMS_MAX && bytes >= FULL_BYTES; i++) {
+                bytes = agent.doWork();
+                work += bytes;
+            }
+        }
+        return work;
+    }
+
+    @Override
+    public String roleName() {
+        return "datagram-burst";
+    }
+}
