@@ -285,7 +285,7 @@ public final class StorageEngine implements AutoCloseable {
 
     private ClientLink newLink() {
         final int inFlightMax = (int)configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX);
-        final ClientChannel channel = pipeline.clients().register(inFlightMax);
+        final ClientChannel channel = pipeline.register(inFlightMax);
         final boolean isInvoker = pipeline.threadingMode() == ThreadingMode.INVOKER;
         return new ClientLink(
             pipeline.ingress(),

@@ -61,6 +61,8 @@ final class Call<T> {
 
     final Kind kind;
     final Request request;
+    /** Its caller may run the engine for it before the call is queued. */
+    boolean isDirect;
     int attempts;
     /** How many commands the window had seen not executed when this call was sent. */
     int notExecutedBefore;

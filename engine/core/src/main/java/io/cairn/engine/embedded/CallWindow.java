@@ -56,6 +56,7 @@ final class CallWindow implements ReplyHandler {
     private int asyncCommandsInFlight;
     private int notExecutedCount;
     private boolean isRecovering;
+    private boolean isDirect;
     private Call<?> toWake;
 
     CallWindow(final EmbeddedClient client, final long sessionTimeoutNs) {
@@ -102,9 +103,20 @@ final class CallWindow implements ReplyHandler {
         return !hasRetries() && send(call);
     }
 
+    /** As {@link #offer}, on the thread of a blocking command's caller, who runs the engine for it at once if nothing else is in flight. */
+    boolean offerDirectly(final Call<?> call) {
+        isDirect = true;
+        client.direct(true);
+        final boolean isTaken = offer(call);
+        client.direct(false);
+        client.readDirectReply(this);
+        isDirect = false;
+        return isTaken;
+    }
+
     /** Any thread, and approximate there: whether commands are in flight, all of them blocking ones. */
     boolean hasOnlyBlockingCommands() {
-        return commandsInFlight > 0 && asyncCommandsInFlight == 0;
+        return (isDirect || commandsInFlight > 0) && asyncCommandsInFlight == 0;
     }
 
     boolean hasRetries() {

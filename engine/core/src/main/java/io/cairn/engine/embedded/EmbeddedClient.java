@@ -4,6 +4,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
@@ -42,6 +43,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private static final int NO_FLAGS = 0;
     private static final int NO_INDEX = -1;
     private static final long ANSWERED = -1;
+    /** Where a command for one key is encoded, so that a session header fits before it. */
+    private static final int BODY = EntryDescriptor.SESSION_HEADER_LENGTH;
     private static final int SLOT_BITS = 20;
     private static final int SLOT_MASK = (1 << SLOT_BITS) - 1;
 
@@ -69,6 +72,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private int inFlight;
     private boolean closed;
     private boolean isAwaited;
+    private boolean isDirect;
     private int queryFlags;
     private boolean isStackChecked;
 
@@ -132,29 +136,29 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long delete(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
-        return command(scratch, 0, commands.encodeDelete(scratch, 0, tableId, key, keyOffset, keyLength));
+        return command(scratch, BODY, commands.encodeDelete(scratch, BODY, tableId, key, keyOffset, keyLength));
     }
 
     @Override
     public long put(final int tableId, final Bytes key, final Bytes value, final long ttlMs) {
-        return command(scratch, 0, commands.encodePut(
-            scratch, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
+        return command(scratch, BODY, commands.encodePut(
+            scratch, BODY, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
     }
 
     @Override
     public long putIfAbsent(final int tableId, final Bytes key, final Bytes value, final long ttlMs) {
-        return command(scratch, 0, commands.encodePutIfAbsent(
-            scratch, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
+        return command(scratch, BODY, commands.encodePutIfAbsent(
+            scratch, BODY, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
     }
 
     @Override
     public long compareAndSet(final int tableId, final Bytes key, final Bytes expected, final Bytes value, final long ttlMs) {
-        return command(scratch, 0, commands.encodeCompareAndSet(scratch, 0, tableId, key, expected, value, ttlMs));
+        return command(scratch, BODY, commands.encodeCompareAndSet(scratch, BODY, tableId, key, expected, value, ttlMs));
     }
 
     @Override
     public long increment(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength, final long delta) {
-        return command(scratch, 0, commands.encodeIncrement(scratch, 0, tableId, key, keyOffset, keyLength, delta));
+        return command(scratch, BODY, commands.encodeIncrement(scratch, BODY, tableId, key, keyOffset, keyLength, delta));
     }
 
     @Override
@@ -250,6 +254,13 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final SessionIdentity within = identity();
         command.boundsCheck(offset, length);
         final int total = EntryDescriptor.SESSION_HEADER_LENGTH + length;
+        if (isDirect && command == scratch && offset == BODY && inFlight == 0 && total <= requestBytesMax && !closed && isOpen.getAsBoolean()) {
+            EntryDescriptor.encodeSessionHeader(scratch, 0, within.sessionId(), serial, acknowledgedSerial);
+            if (channel.direct().tryRun(nextCorrelationId(), scratch, total)) {
+                return occupySlot(serial);
+            }
+        }
+
         final int claim = claim(IngressDescriptor.COMMAND, total);
         if (claim < 0) {
             return claim;
@@ -258,9 +269,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final int payload = claim + IngressDescriptor.HEADER_LENGTH;
         EntryDescriptor.encodeSessionHeader(buffer, payload, within.sessionId(), serial, acknowledgedSerial);
         buffer.putBytes(payload + EntryDescriptor.SESSION_HEADER_LENGTH, command, offset, length);
-        if (serial == within.nextSerial()) {
-            within.takeSerial();
-        }
         return commit(claim, IngressDescriptor.FLAG_SESSION, total, serial);
     }
 
@@ -346,18 +354,43 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     private long commit(final int claim, final int flags, final int payloadLength, final long serial) {
         final AtomicBuffer buffer = ingress.buffer();
-        final int slot = freeSlots[inFlight];
-        final long correlationId = nextSequence++ << SLOT_BITS | slot;
+        final long correlationId = occupySlot(serial);
         final int crc = Crc32c.compute(buffer, claim + IngressDescriptor.HEADER_LENGTH, payloadLength);
         IngressDescriptor.encodeHeader(buffer, claim, correlationId, channel.id(), crc, flags);
-        serials[slot] = serial;
-        outstanding[slot] = correlationId;
-        inFlight++;
         ingress.commit(claim);
         if (!isAwaited || lender == null) {
             onIngress.run();
         }
         return correlationId;
+    }
+
+    private long nextCorrelationId() {
+        return nextSequence << SLOT_BITS | freeSlots[inFlight];
+    }
+
+    /** @param serial 0 outside a session. */
+    private long occupySlot(final long serial) {
+        final long correlationId = nextCorrelationId();
+        serials[slotOf(correlationId)] = serial;
+        outstanding[slotOf(correlationId)] = correlationId;
+        nextSequence++;
+        inFlight++;
+        if (serial != 0 && serial == session.nextSerial()) {
+            session.takeSerial();
+        }
+        return correlationId;
+    }
+
+    /** @param value true if the next command may be run as a {@link DirectCommand}. {@link #readDirectReply} must follow it. */
+    void direct(final boolean value) {
+        isDirect = value;
+    }
+
+    void readDirectReply(final ReplyHandler replyHandler) {
+        final DirectCommand direct = channel.direct();
+        if (direct.takeReply() && settle(direct.correlationId(), direct.status(), direct.replyIndex())) {
+            replyHandler.onReply(direct.correlationId(), direct.status(), direct.replyIndex(), scratch, 0, 0);
+        }
     }
 
     /**
@@ -483,10 +516,18 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final long correlationId = ReplyDescriptor.correlationId(buffer, offset);
         final long index = ReplyDescriptor.index(buffer, offset);
         final int status = ReplyDescriptor.status(buffer, offset);
-        final int slot = (int)correlationId & SLOT_MASK;
+        if (settle(correlationId, status, index)) {
+            handler.onReply(correlationId, status, index, buffer, offset + ReplyDescriptor.HEADER_LENGTH, length - ReplyDescriptor.HEADER_LENGTH);
+        }
+        return Action.COMMIT;
+    }
+
+    /** Frees the slot of a request. @return false if it was answered before. */
+    private boolean settle(final long correlationId, final int status, final long index) {
+        final int slot = slotOf(correlationId);
         if (outstanding[slot] != correlationId) {
             // The engine failed, UNKNOWN was answered, and an agent got this far all the same.
-            return Action.COMMIT;
+            return false;
         }
         free(slot);
         final long serial = serials[slot];
@@ -499,9 +540,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
                 session.onExecuted(serial);
             }
         }
-        handler.onReply(
-            correlationId, status, index, buffer, offset + ReplyDescriptor.HEADER_LENGTH, length - ReplyDescriptor.HEADER_LENGTH);
-        return Action.COMMIT;
+        return true;
     }
 
     /**

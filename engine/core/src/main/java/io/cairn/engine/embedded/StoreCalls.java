@@ -82,7 +82,10 @@ final class StoreCalls {
 
     private <T> CompletableFuture<T> submit(
         final StoreConnection connection, final Call.Kind kind, final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
-        connection.requireStack();
+        final boolean isDirect = isBlocking && kind == Call.Kind.COMMAND && connection.allowsDirect();
+        if (!isDirect) {
+            connection.requireStack();
+        }
         // Counted first: either close() waits for this call, or this call sees that the store is closed.
         begunCalls.increment();
         if (isClosed.get()) {
@@ -97,6 +100,7 @@ final class StoreCalls {
         }
         try {
             final Call<T> call = new Call<>(kind, request, decoder, null);
+            call.isDirect = isDirect;
             connection.submit(call);
             return connection.awaitDone(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
         } finally {

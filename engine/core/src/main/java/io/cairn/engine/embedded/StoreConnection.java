@@ -76,6 +76,11 @@ final class StoreConnection {
         StackGuard.requireForRound(submittedCount++);
     }
 
+    /** Whether this thread may run a blocking command directly. If so, it need not {@link #requireStack}. */
+    boolean allowsDirect() {
+        return turns != null && client.channel().direct() != null && StackGuard.isEnoughForDirect(submittedCount++);
+    }
+
     void submit(final Call<?> call) {
         Outlined.call(submission, call, 0);
     }
@@ -127,7 +132,7 @@ final class StoreConnection {
             queued.remove();
             next = queued.peek();
         }
-        if (own != null && (next != null || !window.offer(own))) {
+        if (own != null && (next != null || !(own.isDirect ? window.offerDirectly(own) : window.offer(own)))) {
             queued.add(own);
             next = own;
         }
@@ -199,7 +204,7 @@ final class StoreConnection {
             if (!call.isDone) {
                 combine();
             }
-        } else if (call.isBlocking() && client.lend() > 0) {
+        } else if (call.isBlocking() && (call.isSent || round.get() == IDLE) && client.lend() > 0) {
             return 0;
         } else if (isRemote || idleCount >= SPINS + YIELDS || areRepliesSlow && call.isSent && client.inFlight() >= Math.max(2, CORES)) {
             call.waiter = Thread.currentThread();

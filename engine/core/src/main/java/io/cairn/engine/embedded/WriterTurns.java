@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -10,13 +11,16 @@ import java.util.function.BooleanSupplier;
  * Kogan, Euro-Par 2019). Only one of them can run the engine anyway, and moving its working set between cores for each command costs more than the
  * command.
  * <p>
- * Turns begin when most commands find another one in flight. The others then park in the order of their arrival; the first of them watches the
- * thread whose turn it is, and takes over after {@link #TURN_NS}. Once that thread slows down, everybody goes ahead again.
+ * Turns begin when most commands find another one in flight. The others then park in the order of their arrival; the first of them takes over
+ * after one turn. Turns grow while their threads keep writing, and shrink quickly when they do not. Then everybody goes ahead again.
  * This is advice only: commands are correct in any interleaving, so the counters need not be exact. Any thread.
  */
 final class WriterTurns {
-    private static final long TURN_NS = TimeUnit.MICROSECONDS.toNanos(800);
-    private static final long WATCH_NS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long TURN_MIN_NS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long TURN_MAX_NS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** Many threads share this time, so that their waits do not grow with their number. */
+    private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(32);
+    private static final int SHRINK_FACTOR = 4;
     /** A thread that sends commands more slowly has other work, which could run beside the engine. */
     private static final long COMMAND_INTERVAL_MAX_NS = TimeUnit.MICROSECONDS.toNanos(12);
     private static final int COLLISIONS_MIN = 16;
@@ -25,7 +29,9 @@ final class WriterTurns {
     private final ReentrantLock watcher = new ReentrantLock(true);
     /** Null while everybody goes ahead. */
     private volatile Thread holder;
-    private volatile int holderCommands;
+    private final AtomicInteger holderCommands = new AtomicInteger();
+    /** Guarded by the watcher's lock. */
+    private long turnNs = TURN_MIN_NS;
     private int collisions;
 
     /** @param isBusy whether a blocking command is in flight, and no asynchronous ones that it would wait for. */
@@ -39,7 +45,7 @@ final class WriterTurns {
         if (current == null) {
             count(isBusy.getAsBoolean());
         } else if (current == Thread.currentThread()) {
-            holderCommands++;
+            holderCommands.lazySet(holderCommands.get() + 1);
         } else {
             watcher.lock();
             try {
@@ -62,21 +68,18 @@ final class WriterTurns {
     }
 
     private void watch() {
-        final long startNs = System.nanoTime();
-        final int startCommands = holderCommands;
-        while (holder != null) {
-            LockSupport.parkNanos(this, WATCH_NS);
-            final long elapsedNs = System.nanoTime() - startNs;
-            final boolean isSlow = (holderCommands - startCommands) * COMMAND_INTERVAL_MAX_NS < elapsedNs;
-            // While the engine is what holds it up, more threads would only add to that.
-            if (isSlow && !isBusy.getAsBoolean()) {
-                holder = null;
-                return;
-            }
-            if (elapsedNs >= TURN_NS) {
-                holder = Thread.currentThread();
-                return;
-            }
+        if (holder == null) {
+            return;
         }
+        final long startNs = System.nanoTime();
+        final int startCommands = holderCommands.get();
+        LockSupport.parkNanos(this, turnNs);
+
+        // While the engine is what holds the thread up, more threads would only add to that.
+        final boolean isSlow =
+            (holderCommands.get() - startCommands) * COMMAND_INTERVAL_MAX_NS < System.nanoTime() - startNs && !isBusy.getAsBoolean();
+        holder = isSlow && turnNs == TURN_MIN_NS ? null : Thread.currentThread();
+        final long limitNs = Math.min(TURN_MAX_NS, ROUND_NS / (watcher.getQueueLength() + 1));
+        turnNs = Math.max(TURN_MIN_NS, Math.min(limitNs, isSlow ? turnNs / SHRINK_FACTOR : turnNs + TURN_MIN_NS));
     }
 }

@@ -17,6 +17,7 @@ final class CombinerAgent implements Agent {
     private final Agent delegate;
     private final CombinerLock combinerLock;
     private final WakeupIdleStrategy idleStrategy;
+    private final IdlePark park;
     private boolean isResting;
     private int aloneCount;
 
@@ -24,8 +25,10 @@ final class CombinerAgent implements Agent {
      * @param delegate     that is run.
      * @param combinerLock         of who runs it.
      * @param idleStrategy of the thread.
+     * @param park         of that strategy.
      */
-    CombinerAgent(final Agent delegate, final CombinerLock combinerLock, final WakeupIdleStrategy idleStrategy) {
+    CombinerAgent(final Agent delegate, final CombinerLock combinerLock, final WakeupIdleStrategy idleStrategy, final IdlePark park) {
+        this.park = park;
         this.delegate = delegate;
         this.combinerLock = combinerLock;
         this.idleStrategy = idleStrategy;
@@ -39,7 +42,9 @@ final class CombinerAgent implements Agent {
     @Override
     public int doWork() throws Exception {
         final boolean isCalled = combinerLock.isWanted();
-        final boolean wasLent = combinerLock.wasLent();
+        // A thread looks for work twice before it parks. A caller whose core it has taken cannot have run in between.
+        final boolean wasLent = combinerLock.wasLent() || park.isStandingBy();
+        park.standBy(wasLent && !isCalled && idleStrategy.parks());
         aloneCount = wasLent ? 0 : aloneCount;
         isResting = !isCalled && (wasLent || isResting && aloneCount < ALONE_MIN);
         if (isResting) {

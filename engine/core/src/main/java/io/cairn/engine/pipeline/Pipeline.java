@@ -15,9 +15,11 @@ import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.applier.ApplierAgent;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
+import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PendingCommands;
@@ -116,7 +118,7 @@ public final class Pipeline implements AutoCloseable {
         snapshotter = new SnapshotterAgent(
             settings, storage, member.transport(), member.selfId(), path.positions(), syncerRequests, applierRequests, reports);
         sequencer = new SequencerAgent(settings, core, path, syncerRequests, applierRequests, snapshotter.transferMailbox(), reports);
-        park = new IdlePark(settings, path, reports.counts());
+        park = new IdlePark(settings, path, reports.counts(), combinerLock);
         threads = threading.compose(
             path,
             park,
@@ -242,10 +244,23 @@ public final class Pipeline implements AutoCloseable {
      * @return amount of work done.
      */
     public int lend() {
+        return lend(null);
+    }
+
+    /** @return the channel of a new client in this process. */
+    public ClientChannel register(final int inFlightMax) {
+        final ClientChannel channel = path.clients().register(inFlightMax);
+        if (lent != null) {
+            channel.direct(new DirectCommand(channel.id(), this::lend));
+        }
+        return channel;
+    }
+
+    private int lend(final DirectCommand command) {
         if (lent == null || !combinerLock.isFree() || !isStarted || hasEnded()) {
             return 0;
         }
-        if (!StackGuard.isEnough(combinerLock.lentCount())) {
+        if (command == null && !StackGuard.isEnough(combinerLock.lentCount())) {
             sequencerWakeup.signal();
             return 0;
         }
@@ -253,11 +268,14 @@ public final class Pipeline implements AutoCloseable {
             return 0;
         }
         try {
+            park.onLent(command != null);
+            path.pending().direct(command);
             return cycle(lent);
         } catch (final AgentTerminationException ex) {
             // On record: the engine's thread finds it and ends.
             return 0;
         } finally {
+            path.pending().direct(null);
             if (combinerLock.giveBack() && !(isEveryRequestTaken() && isEverythingApplied()) || park.isLong() || hasEnded()) {
                 sequencerWakeup.signal();
             }

@@ -140,12 +140,14 @@ final class Threading {
             case SINGLE, SHARED -> threads.add(new SignallingAgent(failStop(combined, AgentRole.SEQUENCER), path.clients()), sequencerIdle);
             case CALLERS -> {
                 final FailStopAgent engine = invoked(combined);
-                yield threads.add(new SignallingAgent(new CombinerAgent(engine, combinerLock, sequencerIdle), path.clients()), sequencerIdle)
+                yield threads.add(new SignallingAgent(new CombinerAgent(engine, combinerLock, sequencerIdle, park), path.clients()), sequencerIdle)
                     .lend(engine);
             }
             default -> threads
                 .add(new SignallingAgent(failStop(applier, AgentRole.APPLIER), path.clients()), new WakeupIdleStrategy(
-                    applierWakeup, configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class), new IdlePark(settings, path, reports.counts())))
+                    applierWakeup,
+                    configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class),
+                    new IdlePark(settings, path, reports.counts(), combinerLock)))
                 .add(new SignallingAgent(failStop(sequencer, AgentRole.SEQUENCER), path.clients()), sequencerIdle);
         };
     }

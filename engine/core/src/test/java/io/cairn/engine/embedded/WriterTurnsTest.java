@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 class WriterTurnsTest {
@@ -40,7 +41,27 @@ class WriterTurnsTest {
         }).get(1, TimeUnit.MINUTES);
 
         assertTrue(hasTakenOver);
-        assertTrue(System.nanoTime() - startNs >= TimeUnit.MICROSECONDS.toNanos(800));
+        assertTrue(System.nanoTime() - startNs >= TimeUnit.MICROSECONDS.toNanos(200));
+    }
+
+    @Test
+    void shouldOutlastOneIdleHolderOnceTurnsHaveGrown() throws Exception {
+        collide(16);
+        for (int turn = 0; turn < 12; turn++) {
+            assertTrue(anotherThreadGetsTheTurn());
+        }
+        isBusy.set(false);
+
+        assertTrue(anotherThreadGetsTheTurn());
+        assertTrue(anotherThreadGetsTheTurn());
+        assertFalse(anotherThreadGetsTheTurn());
+    }
+
+    private boolean anotherThreadGetsTheTurn() throws Exception {
+        return CompletableFuture.supplyAsync(() -> {
+            turns.await();
+            return hasTheTurn();
+        }, task -> new Thread(task).start()).get(1, TimeUnit.MINUTES);
     }
 
     @Test

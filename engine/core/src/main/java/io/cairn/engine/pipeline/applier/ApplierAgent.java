@@ -412,7 +412,8 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             syncerWakeup.signal();
             return false;
         }
-        if (cursor.verifyRecord()) {
+        // This thread has just computed the checksums of a direct command.
+        if (pending.isDirect(cursor.index()) || cursor.verifyRecord()) {
             return true;
         }
         if (!isMember) {
@@ -499,7 +500,9 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         if (reserved != 0) {
             admission.release(reserved);
         }
-        if (clientId >= 0) {
+        if (pending.isDirect(index) && reply.length() == 0) {
+            pending.direct().onReply(application.replyIndex(), reply.status());
+        } else if (clientId >= 0) {
             replies.outcome(
                 clientId, pending.correlationId(index), application.replyIndex(), reply.status(), body, reply.offset(), reply.length());
         }

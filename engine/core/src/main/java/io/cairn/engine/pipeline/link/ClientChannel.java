@@ -25,6 +25,7 @@ public final class ClientChannel {
     /** Set by the registry before the channel is handed out; null for the channel of a remote client. */
     private ClientRegistry registry;
     private boolean isSignalled = true;
+    private DirectCommand direct;
 
     private final Position backPressured = new Position(0);
 
@@ -115,6 +116,16 @@ public final class ClientChannel {
     /** @return false for a channel that the application built, whose producer may never call {@link #signal()}. */
     public boolean isSignalled() {
         return isSignalled;
+    }
+
+    /** @return null unless the client's threads may run the engine. */
+    public DirectCommand direct() {
+        return direct;
+    }
+
+    /** Before the channel is handed out. */
+    public void direct(final DirectCommand value) {
+        direct = value;
     }
 
     void registry(final ClientRegistry value) {

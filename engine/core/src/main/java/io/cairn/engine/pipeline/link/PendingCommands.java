@@ -15,6 +15,8 @@ public final class PendingCommands {
     private final long[] correlationId;
     private final int[] clientId;
     private final int[] reservedPages;
+    /** Null except during the duty cycle that its caller runs. */
+    private DirectCommand direct;
 
     /**
      * @param capacity most entries between applied and appended; a power of two.
@@ -54,6 +56,20 @@ public final class PendingCommands {
     public int reservedPages(final long entryIndex, final long entryTerm) {
         final int slot = (int)entryIndex & mask;
         return index[slot] == entryIndex && term[slot] == entryTerm ? reservedPages[slot] : 0;
+    }
+
+    /** @return the command that the caller of this duty cycle brought, or null. */
+    public DirectCommand direct() {
+        return direct;
+    }
+
+    public void direct(final DirectCommand command) {
+        direct = command;
+    }
+
+    /** @return true if that command was logged as this entry. */
+    public boolean isDirect(final long entryIndex) {
+        return direct != null && direct.entryIndex() == entryIndex;
     }
 
     /** Nobody waits for this entry any more. */

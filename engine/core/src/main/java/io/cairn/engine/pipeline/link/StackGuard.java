@@ -25,8 +25,17 @@ public final class StackGuard {
      * @return false where another thread had better do it.
      */
     public static boolean isEnough(final long call) {
+        return tryEnter(CYCLE_FRAMES, call);
+    }
+
+    /** For a round of a store's connection, and a duty cycle inside it. */
+    public static boolean isEnoughForDirect(final long call) {
+        return tryEnter(CYCLE_FRAMES + 1, call);
+    }
+
+    private static boolean tryEnter(final int frames, final long call) {
         try {
-            return enter(CYCLE_FRAMES, call) == 0;
+            return enter(frames, call) == 0;
         } catch (final StackOverflowError expected) {
             return false;
         }

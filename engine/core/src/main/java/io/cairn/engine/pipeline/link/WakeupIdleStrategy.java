@@ -53,6 +53,11 @@ public final class WakeupIdleStrategy implements IdleStrategy {
         return kind == IdleKind.BACKOFF || kind == IdleKind.PARK;
     }
 
+    /** @return true when this strategy may park. */
+    public boolean parks() {
+        return parks(kind);
+    }
+
     @Override
     public void idle(final int workCount) {
         if (workCount > 0) {

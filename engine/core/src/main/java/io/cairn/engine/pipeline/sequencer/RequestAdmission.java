@@ -11,6 +11,7 @@ import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
@@ -107,6 +108,24 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             offset + IngressDescriptor.HEADER_LENGTH,
             length - IngressDescriptor.HEADER_LENGTH);
         return isTaken ? Action.CONTINUE : Action.ABORT;
+    }
+
+    /** Whether the caller of this duty cycle brought a command. */
+    boolean hasDirect() {
+        return pending.direct() != null;
+    }
+
+    /** @return the amount of work done. */
+    int takeDirect() {
+        final DirectCommand direct = pending.direct();
+        final long before = tail.lastIndex();
+        if (!direct.offerTo(this)) {
+            return 0;
+        }
+        if (tail.lastIndex() != before) {
+            direct.onLogged(before + 1);
+        }
+        return 1;
     }
 
     @Override

@@ -59,6 +59,7 @@ public final class SequencerAgent implements Agent {
     private static final long LOOK_NS = 500_000;
     private static final int STANDING_MASK = 15;
     private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
+    private static final Outlined<SequencerAgent> READ_INGRESS = (sequencer, limit) -> sequencer.ingress.controlledRead(sequencer.requests, limit);
     private static final Outlined<SequencerAgent> LOOK = (sequencer, unused) -> sequencer.look();
 
     private final RaftCore core;
@@ -175,7 +176,9 @@ public final class SequencerAgent implements Agent {
         if (replicator != null) {
             work += receive();
         }
-        work += ingress.controlledRead(requests, INGRESS_LIMIT);
+        // A direct command never overtakes one that waits in the ring.
+        final boolean isDirect = requests.hasDirect() && ingress.producerPosition() == taken;
+        work += isDirect ? requests.takeDirect() : (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
         if (remoteClients != null) {
             work += remoteClients.doWork(requests);
         }
