@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.pipeline.link.StackGuard;
+import io.cairn.engine.pipeline.link.YieldBackoff;
 import io.cairn.fsm.jit.Outlined;
 
 import java.util.Queue;
@@ -41,6 +42,7 @@ final class StoreConnection {
     private final Queue<Call<?>> queued = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> invokerTasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger round = new AtomicInteger();
+    private final YieldBackoff yieldBackoff = new YieldBackoff();
     private volatile boolean isRetryScheduled;
     private volatile boolean isClosing;
     /** Approximate: callers count without synchronization. */
@@ -211,8 +213,8 @@ final class StoreConnection {
             client.wakeEngine();
         } else if (idleCount < SPINS) {
             Thread.onSpinWait();
-        } else {
-            Thread.yield();
+        } else if (!yieldBackoff.tryYield()) {
+            return SPINS + YIELDS;
         }
         return idleCount + 1;
     }

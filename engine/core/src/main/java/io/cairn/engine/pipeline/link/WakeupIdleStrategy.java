@@ -26,6 +26,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     private final int yields;
     private final IdleKind kind;
     private final LongSupplier parkMaxNs;
+    private final YieldBackoff yieldBackoff = new YieldBackoff();
     private int idleCount;
     private boolean announced;
     private boolean isQuiet;
@@ -61,6 +62,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     @Override
     public void idle(final int workCount) {
         if (workCount > 0) {
+            yieldBackoff.onWork(workCount);
             reset();
         } else {
             idle();
@@ -88,9 +90,8 @@ public final class WakeupIdleStrategy implements IdleStrategy {
             announceThenPark();
         } else if (idleCount <= spins) {
             Thread.onSpinWait();
-        } else if (idleCount <= spins + yields) {
-            Thread.yield();
-        } else {
+        } else if (idleCount > spins + yields || !yieldBackoff.tryYield()) {
+            rest();
             announceThenPark();
         }
     }

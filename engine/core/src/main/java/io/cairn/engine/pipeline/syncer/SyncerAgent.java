@@ -12,6 +12,7 @@ import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.RequestSlot;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.pipeline.link.YieldBackoff;
 import io.cairn.wal.LogRepair;
 import io.cairn.wal.StableStore;
 import io.cairn.wal.WalException;
@@ -23,6 +24,7 @@ import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * The one agent that blocks on the device: fsyncs groups of appended records, stores hard state, truncates and compacts the log.
@@ -31,6 +33,7 @@ import java.util.concurrent.TimeUnit;
  * (<i>Can Applications Recover from fsync Failures?</i>, ATC'20). The exception leaves {@link #doWork()} and stops the node.
  */
 public final class SyncerAgent implements Agent {
+    private static final long PARK_GATHERING_NS = TimeUnit.MICROSECONDS.toNanos(1);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long PARK_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -48,6 +51,7 @@ public final class SyncerAgent implements Agent {
 
     private final GroupCommit gathering;
     private final BackgroundPark park;
+    private final YieldBackoff yieldBackoff = new YieldBackoff();
     /** Null where no commit waits for an fsync, or time is not the machine's. */
     private final IoBudget budget;
     private long lastForceNs;
@@ -118,8 +122,8 @@ public final class SyncerAgent implements Agent {
             work += log.forceFull();
         } else if (log.appendedPosition() != log.durablePosition()) {
             // Commands wait for company: who slept now would come too late for them.
-            if (!gathering.isDraining()) {
-                Thread.yield();
+            if (!gathering.isDraining() && !yieldBackoff.tryYield()) {
+                LockSupport.parkNanos(PARK_GATHERING_NS);
             }
             work++;
         }
