@@ -61,7 +61,7 @@ public final class SnapshotWriter {
     private RootPages pages;
     private int nextPageId;
     private SnapshotBuild build;
-    /** Null where the arena has no cache. */
+    /** Null where the arena has no cache, and once the pages are written. */
     private RetiredPageRelease retired;
     private PageArena arena;
     private boolean machineWritten;
@@ -211,6 +211,7 @@ public final class SnapshotWriter {
                     retired.doWork();
                 }
                 if (written < 0) {
+                    retired = null;
                     // A cache takes the stored pages for clean at the publication, so they must not change until then.
                     if (!arena.memory().evicts()) {
                         request.pin.release();
