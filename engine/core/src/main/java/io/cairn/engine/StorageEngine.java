@@ -29,6 +29,7 @@ import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
@@ -581,6 +582,11 @@ public final class StorageEngine implements AutoCloseable {
     /** For tests that look at what is on the disk and in the state. */
     NodeStorage storage() {
         return storage;
+    }
+
+    /** For tests that take the place of a client. */
+    ClientRegistry clients() {
+        return pipeline.clients();
     }
 
     PipelinePositions positions() {

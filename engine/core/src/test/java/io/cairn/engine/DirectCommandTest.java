@@ -3,6 +3,9 @@ package io.cairn.engine;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.DirectCommand;
+import io.cairn.engine.pipeline.link.ReplyPublisher;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -85,6 +89,36 @@ final class DirectCommandTest {
             }
             default -> store.put(key, value) > 0;
         };
+    }
+
+    @Test
+    void shouldLoseNoWriteWhenSignallingAnotherClientFails() {
+        try (StorageEngine engine = StorageEngine.launch(context("callers")); KeyValueStore store = engine.keyValueStore()) {
+            store.put(COUNTER, COUNTER);
+            final Thread caller = Thread.currentThread();
+            final AtomicInteger failures = new AtomicInteger();
+            final ClientChannel other = engine.clients().register(1);
+            new ReplyPublisher(engine.clients()).refuse(other.id(), 0, ReplyStatus.CLOSED);
+            other.listener(() -> {
+                if (Thread.currentThread() == caller && isInDirectCommand() && failures.incrementAndGet() % 2 == 1) {
+                    throw new OutOfMemoryError("injected");
+                }
+            });
+
+            for (int number = 0; failures.get() < 20; number++) {
+                try {
+                    store.put(bytes(number), bytes(number));
+                } catch (final OutOfMemoryError notTaken) {
+                    assertNull(store.get(bytes(number)));
+                    continue;
+                }
+                assertArrayEquals(bytes(number), store.get(bytes(number)));
+            }
+        }
+    }
+
+    private static boolean isInDirectCommand() {
+        return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> DirectCommand.class.getName().equals(frame.getClassName())));
     }
 
     @Test

@@ -48,7 +48,14 @@ public final class DirectCommand {
         correlationId = id;
         isTaken = false;
         entryIndex = 0;
-        engine.accept(this);
+        try {
+            engine.accept(this);
+        } catch (final RuntimeException | VirtualMachineError ex) {
+            // The cycle also signals other clients. If that failed this call, the next one would reuse its sequence number and get its reply.
+            if (!isTaken) {
+                throw ex;
+            }
+        }
         return isTaken;
     }
 
