@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.Advice;
+import io.cairn.wal.io.PolledWriteBack;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -30,6 +31,8 @@ final class LogForcer {
     private final ForceMethod method;
     /** Null where marks are stored through the mapping. */
     private final ByteBuffer markSector;
+    /** Null unless the write of a group is polled. */
+    private final PolledWriteBack writeBack;
     private final LogMetadata metadata;
     private final LogPositions positions;
     private Segment segment;
@@ -53,6 +56,7 @@ final class LogForcer {
         storageIo = context.storageIo();
         dir = context.dir();
         method = context.forceMethod();
+        writeBack = context.isPollingWrites() && method == ForceMethod.PWRITE_FDATASYNC ? new PolledWriteBack() : null;
         markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
     }
 
@@ -123,7 +127,9 @@ final class LogForcer {
                     final int from = offset;
                     advanceTo(target);
                     letGo(from, offset);
-                    mark(segment);
+                    if (!mark(segment) && writeBack != null) {
+                        writeBack.tryWrite(segment.file(), from, offset + EndMark.LENGTH - from);
+                    }
                     forceRecords(segment, offset);
                 }
                 positions.durable(LogPositions.position(generation, index));
@@ -181,7 +187,8 @@ final class LogForcer {
         offset = at;
     }
 
-    private void mark(final Segment marked) {
+    /** @return true if the page of the marks was written to. */
+    private boolean mark(final Segment marked) {
         if (!usesEndMarks || !marked.allowsEndMarks()) {
             putMark(marked, false);
         } else if (announced != marked) {
@@ -189,7 +196,10 @@ final class LogForcer {
             putMark(marked, true);
             putMark(marked, true);
             announced = marked;
+        } else {
+            return false;
         }
+        return true;
     }
 
     /**

@@ -27,6 +27,7 @@ public final class WalContext {
     private boolean singleMember = true;
     private boolean prepareInline;
     private boolean preparingGently;
+    private boolean pollingWrites;
     private boolean acknowledgesUnforced;
     private long coveredIndex;
     private long coveredTerm = FaultyRange.UNKNOWN;
@@ -373,6 +374,27 @@ public final class WalContext {
     public WalContext preparingGently(final boolean value) {
         checkOpen();
         this.preparingGently = value;
+        return this;
+    }
+
+    /**
+     * Whether the thread that fsyncs spins while a short group is written to a fast device.
+     *
+     * @return the setting.
+     */
+    public boolean isPollingWrites() {
+        return pollingWrites;
+    }
+
+    /**
+     * Trades processor time for a shorter fsync. Off by default. Has an effect on the log of a single node with {@link ForceMethod#PWRITE_FDATASYNC}.
+     *
+     * @param value of the setting.
+     * @return this.
+     */
+    public WalContext pollingWrites(final boolean value) {
+        checkOpen();
+        pollingWrites = value;
         return this;
     }
 

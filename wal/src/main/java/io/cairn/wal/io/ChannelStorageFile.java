@@ -23,6 +23,7 @@ final class ChannelStorageFile implements StorageFile {
     private final Path path;
     private final FileChannel channel;
     private final boolean writable;
+    private final int descriptor;
     private ByteBuffer lastSource;
     private ByteBuffer lastView;
     private ByteBuffer scratch;
@@ -31,6 +32,7 @@ final class ChannelStorageFile implements StorageFile {
         this.path = path;
         this.channel = InterruptedChannels.keptOpen(channel);
         this.writable = writable;
+        descriptor = writable ? JdkFields.descriptor(channel) : -1;
         readAhead = new ReadAhead(channel);
         direct = new DirectAccess(path, writable);
         polled = new PolledReads(path);
@@ -111,6 +113,11 @@ final class ChannelStorageFile implements StorageFile {
     @Override
     public void prefetch(final long position, final int length) {
         readAhead.request(position, length);
+    }
+
+    /** @return -1 unless the file is open for writing. Only for hints: after a concurrent close the number may mean another file. */
+    int descriptor() {
+        return channel.isOpen() ? descriptor : -1;
     }
 
     private int readSome(final long position, final MutableDirectBuffer dst, final int offset, final int length) throws IOException {

@@ -4,7 +4,6 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.config.StateStorage;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.Limits;
@@ -66,12 +65,9 @@ public final class StateFactory {
         return caches.computeIfAbsent(pageSize, size -> newCache(size, extentPages)).newArena((int)pagesMax);
     }
 
-    /** Polling would use up a CPU quota, and whoever parks the Sequencer does not want cores to be kept busy. */
     private PageCache newCache(final int pageSize, final int extentPages) {
-        final boolean isPolling = CacheSize.LIMITS.cores() == CacheSize.LIMITS.machineCores() &&
-            configuration.choice(ConfigKeys.IDLE_SEQUENCER, IdleKind.class) != IdleKind.PARK;
         return new PageCache(CacheSize.of(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES))
-            .pollReads(isPolling);
+            .pollReads(DevicePolling.isAllowed(configuration));
     }
 
     /** A blank state. That of a member is at the base feature level until its log says otherwise. */
