@@ -454,18 +454,18 @@ public final class Pipeline implements AutoCloseable {
     }
 
     /**
-     * A leader lets another voter lead, and returns when it does, or when it will not in the time that a transfer may take. Before {@link #close};
-     * on the thread that drives in invoker mode.
+     * A member stops campaigning. A leader also gives up leadership, and waits for that. Before {@link #close}; on the thread that drives in invoker
+     * mode.
      */
     public void handOver() {
-        if (member.transport() == null || !isLeader() || !backgroundThreads) {
+        if (member.transport() == null || !backgroundThreads) {
             return;
         }
-        control().submit(() -> control().handOver(-1));
+        control().retire();
         sequencerWakeup.signal();
         final long startNs = nanoClock.nanoTime();
         final long patienceNs = 2 * configuration.durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX);
-        while (isOpen() && isLeader() && nanoClock.nanoTime() - startNs < patienceNs) {
+        while (isOpen() && isLeader() && !control().isRetired() && nanoClock.nanoTime() - startNs < patienceNs) {
             if (doWork() == 0) {
                 pause();
             }

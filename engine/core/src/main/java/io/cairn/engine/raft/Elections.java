@@ -67,7 +67,8 @@ final class Elections {
 
     /** With an outdated configuration, the votes of removed members could elect a second leader. */
     boolean mayStand() {
-        return !state.promisePending && !state.isLeader() && state.knowsItsPromises() && state.isElectable() && state.log.isConfigurationKnown();
+        return !state.promisePending && !state.isLeader() && state.knowsItsPromises() && state.isElectable() && state.log.isConfigurationKnown() &&
+            !state.isRetiring();
     }
 
     void onLeaderHeard() {

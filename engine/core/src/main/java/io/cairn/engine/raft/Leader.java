@@ -364,7 +364,7 @@ final class Leader {
     /** Before leaving, the one that holds most is told to stand at once. */
     void nameSuccessor() {
         int best = RaftState.NONE;
-        for (long rest = state.membership.voters(); rest != 0; rest &= rest - 1) {
+        for (long rest = state.membership.voters() & ~(1L << state.selfId); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if (best == RaftState.NONE || match[id] > match[best]) {
                 best = id;

@@ -32,6 +32,7 @@ public final class RaftCore {
     private final Leader leader;
     private final Roles roles;
     private final Repair repair;
+    private final Retirement retirement;
     private final Inbox inbox;
     private final LogEvents logEvents;
     private long sendableIndex;
@@ -50,6 +51,7 @@ public final class RaftCore {
         leader = new Leader(state, outbox, reads);
         roles = new Roles(state, outbox, elections, follower, reads, leader);
         repair = new Repair(state, follower, leader);
+        retirement = new Retirement(state, leader, roles);
         logEvents = new LogEvents(state, follower, leader, roles, repair, new FullDisk(state, elections, leader, roles));
         inbox = new Inbox(state, outbox, elections, follower, reads, leader, roles, repair);
     }
@@ -129,6 +131,7 @@ public final class RaftCore {
                 elections.holdBack();
             } else {
                 leader.onTime();
+                retirement.onTime();
             }
         } else if (elections.isTimerOver()) {
             if (elections.mayStand()) {
@@ -302,6 +305,16 @@ public final class RaftCore {
      */
     public int transfer(final int target) {
         return state.isLeader() ? leader.transfer(target) : Proposal.NOT_LEADER;
+    }
+
+    /** This member shuts down: it gives up leadership, and does not campaign again. */
+    public void retire() {
+        retirement.begin();
+    }
+
+    /** @return true after {@link #retire} once this member does not lead, or if it is the only voter. */
+    public boolean isRetired() {
+        return retirement.isComplete();
     }
 
     /** @return whether it was heard within the longest election timeout; of a leader only. */

@@ -19,6 +19,7 @@ final class RaftState {
     long term;
     int vote = NONE;
     boolean promisePending;
+    boolean isShuttingDown;
 
     Role role = Role.FOLLOWER;
     int leaderId = NONE;
@@ -50,6 +51,11 @@ final class RaftState {
 
     boolean isLeader() {
         return role == Role.LEADER;
+    }
+
+    /** See {@link Retirement}. */
+    boolean isRetiring() {
+        return isShuttingDown && (membership.voters() & ~(1L << selfId)) != 0;
     }
 
     long termAt(final long index) {

@@ -47,6 +47,7 @@ public final class MemberControl {
     private final MembershipController membershipControl;
     private final AtomicLong submittedCount = new AtomicLong();
     private boolean isLogFull;
+    private volatile boolean isRetired;
     private volatile boolean hasEnded;
 
     /**
@@ -122,7 +123,20 @@ public final class MemberControl {
             submitted.remove().run();
             work++;
         }
+        if (core.isRetired()) {
+            isRetired = true;
+        }
         return work;
+    }
+
+    /** This member shuts down: it gives up leadership, and does not campaign again. Any thread. */
+    public void retire() {
+        submit(core::retire);
+    }
+
+    /** @return true once {@link #retire} has taken effect. Any thread. */
+    public boolean isRetired() {
+        return isRetired;
     }
 
     /** @return what keeps this member from its cluster, or is wrong with its clock, for a person; empty where nothing is. */
