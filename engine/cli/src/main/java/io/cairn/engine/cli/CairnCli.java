@@ -34,7 +34,10 @@ public final class CairnCli {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(console), "cairn-signal"));
         final int code = run(console, Arguments.asTyped(arguments));
         console.interruption().over();
-        System.exit(code);
+        // After a signal the JVM is exiting already. A second exit, just after the hooks have ended, would replace the signal's code.
+        if (!console.interruption().isRequested()) {
+            System.exit(code);
+        }
     }
 
     /** The exit code is that of the signal, whatever the command made of it; but for one that runs until a signal ends it. */
