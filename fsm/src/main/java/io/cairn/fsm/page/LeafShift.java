@@ -7,6 +7,8 @@ package io.cairn.fsm.page;
 final class LeafShift {
     /** Splits alone fill leaves of more entries well enough, unless the keys come in a pattern that leaves half-empty siblings behind. */
     private static final int FEW_ENTRIES_MAX = 24;
+    /** A sibling that would lose more of its prefix holds another group of keys: see {@link SplitPoint}. */
+    private static final int PREFIX_LOSS_MAX = 5;
 
     private final PageEditor editor;
     private final int pageSize;
@@ -27,6 +29,9 @@ final class LeafShift {
         }
         SlottedPage.copyKey(leaf, isLeftward ? count - 1 : 0, moved);
         siblingPrefix = Math.min(PageEditor.prefixWith(sibling, moved), PageEditor.prefixWith(sibling, key));
+        if (SlottedPage.prefixLength(sibling) - siblingPrefix > PREFIX_LOSS_MAX) {
+            return 0;
+        }
         final int leafPrefix = PageEditor.prefixWith(leaf, key);
         int siblingLength = editor.lengthUnder(sibling, siblingPrefix);
         int leafLength = editor.lengthUnder(leaf, leafPrefix) + PageEditor.needed(key.length, leafPrefix, inlineBytes);

@@ -4,7 +4,6 @@ import io.cairn.fsm.jit.Outlined;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
-import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_BRANCH;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_LEAF;
 
@@ -23,6 +22,7 @@ final class TreeShape {
     private final TreePath path;
     private final TreeRoot root;
     private final LeafShift shift;
+    private final SplitPoint splitPoint;
     private final int sparseLength;
     private final int mergedLengthMax;
     private final KeyBuffer leftKey;
@@ -38,6 +38,7 @@ final class TreeShape {
         this.root = root;
         editor = arena.editor();
         shift = new LeafShift(editor, arena.pageSize());
+        splitPoint = new SplitPoint(arena.pageSize());
         sparseLength = arena.pageSize() / 2;
         mergedLengthMax = arena.pageSize() * 7 / 8;
         final int keyLengthMax = PageDescriptor.keyLengthMax(arena.pageSize());
@@ -201,7 +202,7 @@ final class TreeShape {
 
     private void splitLeaf(final long left, final int index, final KeyBuffer key, final PendingValue value) {
         final int count = SlottedPage.count(left);
-        final int point = splitPoint(left, path.leafDepth, index, key, value.inlineLength);
+        final int point = splitPoint.choose(left, path.isRightmost(path.leafDepth), index, key, value.inlineLength);
         final boolean inLeft = index < point;
         final int kept = inLeft ? point - 1 : point;
         final int rightId = arena.allocate(TYPE_LEAF, 0);
@@ -262,7 +263,7 @@ final class TreeShape {
      */
     private int splitBranch(final long left, final int depth, final int index, final int childId) {
         final int count = SlottedPage.count(left);
-        final int point = splitPoint(left, depth, index, separator, 0);
+        final int point = splitPoint.choose(left, path.isRightmost(depth), index, separator, 0);
         final int rightId = arena.allocate(TYPE_BRANCH, PageDescriptor.level(left));
         final long right = arena.address(rightId);
         editor.inheritPrefix(right, left);
@@ -284,49 +285,6 @@ final class TreeShape {
         separator = risingKey;
         risingKey = placed;
         return rightId;
-    }
-
-    /**
-     * Where to cut a page, counted with the pending entry at its index: entries below the point stay left.
-     * A key without the page's prefix comes before or after all others, and goes to a page of its own. At the right edge of the tree
-     * the left page stays full, so that ascending inserts leave no half-empty pages behind.
-     */
-    private int splitPoint(final long page, final int depth, final int index, final KeyBuffer key, final int inlineBytes) {
-        final int first = SlottedPage.firstKey(page);
-        final int count = SlottedPage.count(page);
-        final int prefix = SlottedPage.prefixLength(page);
-        if (!key.startsWith(SlottedPage.prefixAddress(page), prefix)) {
-            PageStateException.check(index == first || index == count, "a key without the page's prefix is not at its edge");
-            return index == count ? count : 1;
-        }
-        if (index == count && path.isRightmost(depth)) {
-            return first == 0 || count < 4 ? count : count - 1;
-        }
-        final int needed = PageEditor.needed(key.length, prefix, inlineBytes);
-        final int margin = first == 0 || count < 3 ? 1 : 2;
-        return balancedPoint(page, index, needed, margin, count + 1 - margin);
-    }
-
-    private static int balancedPoint(final long page, final int index, final int needed, final int from, final int to) {
-        final boolean leaf = SlottedPage.isLeaf(page);
-        final int count = SlottedPage.count(page);
-        int total = needed;
-        for (int i = 0; i < count; i++) {
-            total += SLOT_LENGTH + SlottedPage.entryLength(SlottedPage.slot(page, i), leaf);
-        }
-        int best = from;
-        int bestDifference = Integer.MAX_VALUE;
-        int sum = 0;
-        for (int i = 0; i < to; i++) {
-            final int real = i < index ? i : i - 1;
-            sum += i == index ? needed : SLOT_LENGTH + SlottedPage.entryLength(SlottedPage.slot(page, real), leaf);
-            final int difference = Math.abs(total - 2 * sum);
-            if (i + 1 >= from && difference < bestDifference) {
-                best = i + 1;
-                bestDifference = difference;
-            }
-        }
-        return best;
     }
 
     private boolean mergeWithSibling(final long parent, final int index) {

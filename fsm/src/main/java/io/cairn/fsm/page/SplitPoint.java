@@ -1,0 +1,92 @@
+package io.cairn.fsm.page;
+
+import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
+import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
+
+/**
+ * Chooses where a full page is split. Entries are counted with the pending one at its index, and those below the point stay left.
+ * <p>
+ * Where keys come in groups, such as tenants, a page that spans two groups has a short prefix and equal heads, so a search has to compare tails. Such
+ * a page is split between the groups if that is near its middle (Bayer and Unterauer, <i>Prefix B-Trees</i>, 1977). Owner: the writer thread.
+ */
+final class SplitPoint {
+    private static final int LARGER_HALF_PERCENT_MAX = 75;
+
+    private final int pageSize;
+    private long page;
+    private int index;
+    private int pendingLength;
+    private long pendingHead;
+    private int pendingSuffixLength;
+
+    SplitPoint(final int pageSize) {
+        this.pageSize = pageSize;
+    }
+
+    /**
+     * A key without the page's prefix comes before or after all others, and goes to a page of its own. At the right edge of the tree the left page
+     * stays full, so that ascending inserts leave no half-empty pages behind.
+     */
+    int choose(final long fullPage, final boolean isRightmost, final int pendingIndex, final KeyBuffer key, final int inlineBytes) {
+        page = fullPage;
+        index = pendingIndex;
+        final int first = SlottedPage.firstKey(page);
+        final int count = SlottedPage.count(page);
+        final int prefix = SlottedPage.prefixLength(page);
+        if (!key.startsWith(SlottedPage.prefixAddress(page), prefix)) {
+            PageStateException.check(index == first || index == count, "a key without the page's prefix is not at its edge");
+            return index == count ? count : 1;
+        }
+        if (index == count && isRightmost) {
+            return first == 0 || count < 4 ? count : count - 1;
+        }
+
+        pendingLength = PageEditor.needed(key.length, prefix, inlineBytes);
+        pendingHead = key.head(prefix);
+        pendingSuffixLength = key.length - prefix;
+        final int margin = first == 0 || count < 3 ? 1 : 2;
+        return best(margin, count + 1 - margin, pageSize - HEADER_LENGTH - prefix);
+    }
+
+    private int best(final int from, final int to, final int roomLength) {
+        int total = 0;
+        for (int entry = 0; entry <= SlottedPage.count(page); entry++) {
+            total += length(entry);
+        }
+        final int largerMax = Math.min(roomLength, total * LARGER_HALF_PERCENT_MAX / 100);
+
+        int best = from;
+        int bestCost = Integer.MAX_VALUE;
+        int left = 0;
+        for (int point = 1; point <= to; point++) {
+            left += length(point - 1);
+            final int larger = Math.max(left, total - left);
+            final int cost = larger <= largerMax && hasShortSeparator(point) ? larger : larger + total;
+            if (point >= from && cost < bestCost) {
+                best = point;
+                bestCost = cost;
+            }
+        }
+        return best;
+    }
+
+    /** Whether the separator would end within the heads. */
+    private boolean hasShortSeparator(final int point) {
+        if (SlottedPage.isLeaf(page)) {
+            return head(point - 1) != head(point);
+        }
+        return (point == index ? pendingSuffixLength : SlottedPage.suffixLength(slot(point))) <= Long.BYTES;
+    }
+
+    private long head(final int entry) {
+        return entry == index ? pendingHead : SlottedPage.head(slot(entry));
+    }
+
+    private int length(final int entry) {
+        return entry == index ? pendingLength : SLOT_LENGTH + SlottedPage.entryLength(slot(entry), SlottedPage.isLeaf(page));
+    }
+
+    private long slot(final int entry) {
+        return SlottedPage.slot(page, entry < index ? entry : entry - 1);
+    }
+}
