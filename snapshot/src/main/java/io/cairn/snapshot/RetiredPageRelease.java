@@ -30,7 +30,8 @@ final class RetiredPageRelease {
         file = new UnpublishedFile(build.name(), build::openPages);
     }
 
-    void onPageWritten(final int checksum) {
+    void onPageWritten(final int pageId, final int checksum) {
+        cached.onWritten(pageId);
         checksums[writtenPages++] = checksum;
     }
 

@@ -63,6 +63,7 @@ public final class SnapshotWriter {
     private SnapshotBuild build;
     /** Null where the arena has no cache, and once the pages are written. */
     private RetiredPageRelease retired;
+    private UnwrittenPages unwritten;
     private PageArena arena;
     private boolean machineWritten;
     private boolean machineClosed;
@@ -202,17 +203,20 @@ public final class SnapshotWriter {
                     build.open();
                     build.machine().cancelledBy(() -> cancelRequested);
                     retired = arena.memory() instanceof CachedPages cached ? new RetiredPageRelease(cached, build) : null;
+                    unwritten = new UnwrittenPages(build.pages().stored());
+                    request.pin.narrow(unwritten);
                     state = State.PAGES;
                 }
                 return 1;
             case PAGES:
                 final int written = build.pagesSlice(provider);
+                unwritten.advanceTo(build.pages().nextPage());
                 if (retired != null) {
                     retired.doWork();
                 }
                 if (written < 0) {
                     retired = null;
-                    // A cache takes the stored pages for clean at the publication, so they must not change until then.
+                    // A cache is told at the publication where the pages are, and must not be closed before.
                     if (!arena.memory().evicts()) {
                         request.pin.release();
                     }
@@ -320,7 +324,7 @@ public final class SnapshotWriter {
         }
         final int checksum = Checksums.of(address, arena.pageSize());
         if (retired != null) {
-            retired.onPageWritten(checksum);
+            retired.onPageWritten(pageId, checksum);
         }
         return checksum;
     }

@@ -2,6 +2,7 @@ package io.cairn.fsm.page;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.function.IntPredicate;
 
 /**
  * The newest frozen root and the pins on it. All pins of one root share a counter, so their number has no limit.
@@ -10,8 +11,12 @@ import java.lang.invoke.VarHandle;
  * and start over if it moved. Writer: (w1) publish a newer root, (w2) read the old root's counter, and keep its pages if that is not zero. All five
  * accesses are volatile. If r3 still finds the old root, r2 came before w1, so w2 sees the pin. A root that was replaced gets no new pin, except
  * from a pin that holds it already.
+ * <p>
+ * One pin of a root may be {@link Pin#narrow narrowed}. It counts as {@link #NARROWED_PIN}, so one load tells the writer that it is the only pin. It
+ * gives no further pins, so a replaced root has no other reader from then on.
  */
 final class Epochs {
+    private static final int NARROWED_PIN = 1 << 30;
     private static final VarHandle EPOCH_PINS;
     private static final VarHandle PINS;
     private static final VarHandle RELEASE_COUNT;
@@ -35,6 +40,7 @@ final class Epochs {
         int heldHead = PageArena.NULL_PAGE;
         int heldTail = PageArena.NULL_PAGE;
         private volatile int pins;
+        private volatile IntPredicate narrowedTo;
 
         private Epoch(final FrozenRoot root, final int[] dropped) {
             this.root = root;
@@ -43,6 +49,21 @@ final class Epochs {
 
         boolean isPinned() {
             return pins > 0;
+        }
+
+        /** Of a root that was replaced: whether a pin may still read one of its pages. */
+        boolean needs(final int pageId) {
+            return pins != NARROWED_PIN || narrowedTo.test(pageId);
+        }
+
+        /** For a pin that is held. @return false if another one is narrowed already. */
+        synchronized boolean tryNarrow(final IntPredicate isNeeded) {
+            if (pins >= NARROWED_PIN) {
+                return false;
+            }
+            narrowedTo = isNeeded;
+            EPOCH_PINS.getAndAdd(this, NARROWED_PIN - 1);
+            return true;
         }
     }
 
@@ -75,7 +96,7 @@ final class Epochs {
             if (epoch == newest) {
                 return epoch;
             }
-            unpin(epoch);
+            unpin(epoch, false);
         }
         return null;
     }
@@ -85,8 +106,9 @@ final class Epochs {
         EPOCH_PINS.getAndAdd(epoch, 1);
     }
 
-    void unpin(final Epoch epoch) {
-        if ((int)EPOCH_PINS.getAndAdd(epoch, -1) == 1) {
+    void unpin(final Epoch epoch, final boolean isNarrowed) {
+        final int count = isNarrowed ? NARROWED_PIN : 1;
+        if ((int)EPOCH_PINS.getAndAdd(epoch, -count) == count) {
             RELEASE_COUNT.getAndAdd(this, 1L);
         }
         PINS.getAndAdd(this, -1);

@@ -385,7 +385,7 @@ public final class PageArena implements AutoCloseable {
     private int copyPage(final int pageId) {
         final long original = address(pageId);
         PageStateException.check(!isCurrent(original) && PageDescriptor.pageId(original) == pageId, "the page is not one to be copied");
-        if (!reclaimer.isShared(PageDescriptor.epoch(original))) {
+        if (!reclaimer.isShared(pageId, PageDescriptor.epoch(original))) {
             memory.modify(pageId);
             PageDescriptor.epoch(address(pageId), epoch);
             lists.born(pageId, epoch);

@@ -85,10 +85,15 @@ final class PageReclaimer {
         }
     }
 
-    /** Whether a live page that was born in an earlier epoch belongs to a root that is pinned or can still be pinned. */
-    boolean isShared(final long birth) {
+    /** Whether a live page that was born in an earlier epoch may be read through a root that is pinned or can still be pinned. */
+    boolean isShared(final int pageId, final long birth) {
         dropUnpinned();
-        return epochs.newest() != null || !pinned.isEmpty() && pinned.get(pinned.size() - 1).root.epoch() >= birth;
+        for (int i = pinned.size() - 1; i >= 0 && pinned.get(i).root.epoch() >= birth; i--) {
+            if (pinned.get(i).needs(pageId)) {
+                return true;
+            }
+        }
+        return epochs.newest() != null;
     }
 
     /** Queues the pages of roots that have lost their last pin for another check. */

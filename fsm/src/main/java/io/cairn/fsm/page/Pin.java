@@ -2,6 +2,7 @@ package io.cairn.fsm.page;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.function.IntPredicate;
 
 /**
  * Holds a {@link FrozenRoot}: while held, no page below it is changed or reused. Reusable: acquire and release as often as you like,
@@ -22,6 +23,7 @@ public final class Pin implements AutoCloseable {
     private final Epochs epochs;
     private volatile Epochs.Epoch held;
     private FrozenRoot root;
+    private boolean isNarrowed;
 
     Pin(final PageArena arena, final Epochs epochs) {
         this.arena = arena;
@@ -49,17 +51,32 @@ public final class Pin implements AutoCloseable {
      * Hold the same root a second time, whatever has become the newest. Any thread, while this pin is held.
      *
      * @return a pin of its own.
-     * @throws IllegalStateException when nothing is held.
+     * @throws IllegalStateException when nothing is held, or the pin is narrowed.
      */
     public Pin again() {
-        if (root == null) {
-            throw new IllegalStateException("the pin holds no root: acquire it first");
-        }
+        requireWholeRoot();
         final Pin second = new Pin(arena, epochs);
         epochs.pin(held);
         second.held = held;
         second.root = root;
         return second;
+    }
+
+    /**
+     * Promises to read only some pages of the root from now on. The writer may change the others in place, unless another pin holds them.
+     *
+     * @param isNeeded called by the writer thread with a page id. Once false for a page, it must stay so.
+     * @throws IllegalStateException when nothing is held, or the pin is narrowed already.
+     */
+    public void narrow(final IntPredicate isNeeded) {
+        requireWholeRoot();
+        isNarrowed = held.tryNarrow(isNeeded);
+    }
+
+    private void requireWholeRoot() {
+        if (root == null || isNarrowed) {
+            throw new IllegalStateException(root == null ? "the pin holds no root: acquire it first" : "the pin is narrowed: acquire another");
+        }
     }
 
     /**
@@ -83,7 +100,8 @@ public final class Pin implements AutoCloseable {
         root = null;
         final Epochs.Epoch epoch = (Epochs.Epoch)HELD.getAndSet(this, (Epochs.Epoch)null);
         if (epoch != null) {
-            epochs.unpin(epoch);
+            epochs.unpin(epoch, isNarrowed);
+            isNarrowed = false;
         }
         if (arena.isClosed()) {
             arena.freeIfUnpinned();

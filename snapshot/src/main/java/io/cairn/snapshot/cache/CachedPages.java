@@ -24,6 +24,7 @@ import java.util.function.IntPredicate;
  *                                                 RETAINED  retired, in no snapshot, and still readable through a frozen root
  *                                                 IDLE      free; the frame waits for the next use of the id, and may be evicted
  *                        | retired                only frozen roots can read it
+ *                        | written                not clean yet, but unchanged since a snapshot took its bytes
  *   absent       negative: sequence | VOID        on disk, or without content
  *                                   | TRIED       evicted at the end of its {@link Probation}
  * </pre>
@@ -45,7 +46,8 @@ public final class CachedPages implements PageMemory {
     private static final long IDLE = 6;
     private static final long STATE = 6;
     private static final long RETIRED = 8;
-    private static final long ADDRESS = ~15L;
+    private static final long WRITTEN = 16;
+    private static final long ADDRESS = ~31L;
     private static final long VOID = 2;
     private static final long TRIED = 4;
     private static final int SEQUENCE_SHIFT = 3;
@@ -249,7 +251,7 @@ public final class CachedPages implements PageMemory {
     @Override
     public void retire(final int pageId) {
         long entry = entry(pageId);
-        while (entry > 0 && !changeState(pageId, entry, RETIRED | ((entry & STATE) == DIRTY ? RETAINED : CLEAN))) {
+        while (entry > 0 && !changeState(pageId, entry, RETIRED | entry & WRITTEN | ((entry & STATE) == DIRTY ? RETAINED : CLEAN))) {
             entry = entry(pageId);
         }
     }
@@ -354,7 +356,15 @@ public final class CachedPages implements PageMemory {
         }
     }
 
-    /** Files were published that hold pages of a root. It must still be pinned, so that they have not changed since. Store's thread. */
+    /** A snapshot has taken the bytes of a page, and still pins it. The page's next change clears the mark. Store's thread. */
+    public void onWritten(final int pageId) {
+        long entry = entry(pageId);
+        while (entry > 0 && (entry & STATE) != CLEAN && !replace(pageId, entry, entry | WRITTEN)) {
+            entry = entry(pageId);
+        }
+    }
+
+    /** Files were published that hold pages of a root. Those that have not changed since they were written are clean now. Store's thread. */
     public void onPublished(final SnapshotChain chain) {
         locations.attach(chain, false, this::markClean);
         forgetUnneeded();
@@ -363,7 +373,7 @@ public final class CachedPages implements PageMemory {
     /** A page of a root that is still pinned is in the fsynced part of its snapshot. If it is retired, it can be evicted now. Store's thread. */
     public void onSynced(final int pageId, final UnpublishedFile file, final int slot, final int checksum) {
         final long entry = entry(pageId);
-        if (entry > 0 && (entry & STATE) == RETAINED) {
+        if (entry > 0 && (entry & (STATE | WRITTEN)) == (RETAINED | WRITTEN)) {
             locations.placeUnpublished(pageId, file, slot, checksum);
             markClean(pageId);
         }
@@ -401,7 +411,7 @@ public final class CachedPages implements PageMemory {
 
     private void markClean(final int pageId) {
         long entry = entry(pageId);
-        while (entry > 0 && (entry & STATE) != CLEAN && !changeState(pageId, entry, CLEAN | entry & (REFERENCED | RETIRED))) {
+        while (entry > 0 && (entry & WRITTEN) != 0 && !changeState(pageId, entry, CLEAN | entry & (REFERENCED | RETIRED))) {
             entry = entry(pageId);
         }
     }

@@ -137,6 +137,11 @@ public final class PageFileWriter implements AutoCloseable {
         return stored;
     }
 
+    /** The first of them that is not written yet. */
+    public int nextPage() {
+        return nextPage;
+    }
+
     /** How many of them are written and fsynced. */
     public int syncedPages() {
         return syncedPages;
