@@ -1,15 +1,19 @@
 package io.cairn.engine;
 
+import com.sun.management.ThreadMXBean;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
+import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +23,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -26,6 +31,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Under {@code callers} without fsync, a blocking write of one key bypasses the rings. That must change nothing but its speed. */
@@ -89,6 +95,55 @@ final class DirectCommandTest {
             }
             default -> store.put(key, value) > 0;
         };
+    }
+
+    @Test
+    void shouldAllocateNothingForAPutThatDoesNotWait() {
+        final ThreadMXBean threads = (ThreadMXBean)ManagementFactory.getThreadMXBean();
+        try (StorageEngine engine = StorageEngine.launch(context("callers")); KeyValueStore store = engine.keyValueStore()) {
+            long leastBytes = Long.MAX_VALUE;
+            for (int round = 0; round < 1_000 && leastBytes > 0; round++) {
+                final long before = threads.getCurrentThreadAllocatedBytes();
+                for (int i = 0; i < 32; i++) {
+                    store.put(COUNTER, COUNTER);
+                }
+                leastBytes = Math.min(leastBytes, threads.getCurrentThreadAllocatedBytes() - before);
+            }
+            assertEquals(0, leastBytes);
+        }
+    }
+
+    @Test
+    void shouldReportAFailedPutAndGoOn() {
+        try (StorageEngine engine = StorageEngine.launch(context("callers"))) {
+            final KeyValueStore store = engine.keyValueStore();
+            final KeyValueTable dropped = store.createTable("dropped");
+            store.dropTable("dropped");
+            for (int number = 0; number < 50; number++) {
+                assertEquals(ApplyStatus.UNKNOWN_TABLE, assertThrows(KeyValueException.class, () -> dropped.put(COUNTER, COUNTER)).status());
+                store.put(COUNTER, bytes(number));
+                assertArrayEquals(bytes(number), store.get(COUNTER));
+            }
+            store.close();
+            assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> store.put(COUNTER, COUNTER)).status());
+        }
+    }
+
+    @Test
+    void shouldRepeatAPutWhoseSessionHasExpired() {
+        final AtomicLong skippedNs = new AtomicLong();
+        final EngineContext context = context("callers").set("session.timeout", "60s")
+            .clocks(() -> System.currentTimeMillis() + skippedNs.get() / 1_000_000, () -> System.nanoTime() + skippedNs.get());
+        try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
+            long lastIndex = 0;
+            for (int number = 0; number < 20; number++) {
+                final long index = store.put(COUNTER, bytes(number));
+                assertTrue(index > lastIndex + 1, "a new session is opened first");
+                lastIndex = index;
+                assertArrayEquals(bytes(number), store.get(COUNTER));
+                skippedNs.addAndGet(Duration.ofMinutes(2).toNanos());
+            }
+        }
     }
 
     @Test

@@ -29,6 +29,9 @@ import java.util.concurrent.locks.LockSupport;
  * query that followed a command which was not executed yet: it must see that command.
  */
 final class CallWindow implements ReplyHandler {
+    static final long NOT_SENT = -1;
+    static final long SENT = 0;
+
     private static final int POLL_LIMIT = 256;
     private static final byte[] EMPTY = new byte[0];
     private static final int ATTEMPTS_MAX = 16;
@@ -58,6 +61,8 @@ final class CallWindow implements ReplyHandler {
     private boolean isRecovering;
     private boolean isDirect;
     private Call<?> toWake;
+    /** Allocated ahead, so that a full heap cannot leave a put in flight without a call. */
+    private PutRequest sparePut;
 
     CallWindow(final EmbeddedClient client, final long sessionTimeoutNs) {
         this.client = client;
@@ -114,6 +119,52 @@ final class CallWindow implements ReplyHandler {
         return isTaken;
     }
 
+    /**
+     * As {@link #offerDirectly}, for a put that has no call yet.
+     *
+     * @return the index of its entry if it has succeeded; {@link #SENT} if {@link #takeSentPut} gives its call; else {@link #NOT_SENT}.
+     */
+    long putDirectly(final int tableId, final byte[] key, final byte[] value) {
+        if (hasRetries() || client.inFlight() > 0 || sessionState != SessionState.OPEN) {
+            return NOT_SENT;
+        }
+        final long correlationId = sendPut(tableId, key, value);
+        if (correlationId < 0) {
+            return NOT_SENT;
+        }
+        final long index = client.takeDirectSuccess();
+        if (index > 0) {
+            return index;
+        }
+        onSent(sparePut.toCall(tableId, key, value), correlationId);
+        client.readDirectReply(this);
+        return SENT;
+    }
+
+    private long sendPut(final int tableId, final byte[] key, final byte[] value) {
+        isDirect = true;
+        client.direct(true);
+        client.awaited(true);
+        try {
+            if (sparePut == null) {
+                sparePut = new PutRequest();
+            }
+            return PutRequest.send(this, tableId, key, value);
+        } catch (final RuntimeException | VirtualMachineError notSent) {
+            // It is tried again as a call, which reports the cause.
+            return NOT_SENT;
+        } finally {
+            client.direct(false);
+            isDirect = false;
+        }
+    }
+
+    Call<Long> takeSentPut() {
+        final Call<Long> call = sparePut.call();
+        sparePut = null;
+        return call;
+    }
+
     /** Any thread, and approximate there: whether commands are in flight, all of them blocking ones. */
     boolean hasOnlyBlockingCommands() {
         return (isDirect || commandsInFlight > 0) && asyncCommandsInFlight == 0;
@@ -160,6 +211,11 @@ final class CallWindow implements ReplyHandler {
             complete(call, (int)correlationId, -1);
             return true;
         }
+        onSent(call, correlationId);
+        return true;
+    }
+
+    private void onSent(final Call<?> call, final long correlationId) {
         inFlight[EmbeddedClient.slotOf(correlationId)] = call;
         commandsInFlight += call.kind == Call.Kind.COMMAND ? 1 : 0;
         asyncCommandsInFlight += call.kind == Call.Kind.COMMAND && !call.isBlocking() ? 1 : 0;
@@ -174,7 +230,6 @@ final class CallWindow implements ReplyHandler {
         } else {
             LockSupport.unpark(call.waiter);
         }
-        return true;
     }
 
     private long encode(final Call<?> call) {

@@ -386,6 +386,13 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         isDirect = value;
     }
 
+    /** Takes the reply of the direct command if it is OK. @return its index then, else 0. */
+    long takeDirectSuccess() {
+        final DirectCommand direct = channel.direct();
+        final boolean isSuccess = direct.status() == ApplyStatus.OK && direct.takeReply();
+        return isSuccess && settle(direct.correlationId(), ApplyStatus.OK, direct.replyIndex()) ? direct.replyIndex() : 0;
+    }
+
     void readDirectReply(final ReplyHandler replyHandler) {
         final DirectCommand direct = channel.direct();
         if (direct.takeReply() && settle(direct.correlationId(), direct.status(), direct.replyIndex())) {

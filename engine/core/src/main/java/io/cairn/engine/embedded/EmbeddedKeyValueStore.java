@@ -171,6 +171,11 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     @Override
+    public long put(final byte[] key, final byte[] value) {
+        return defaultTable.put(key, value);
+    }
+
+    @Override
     public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
         return defaultTable.putAsync(key, value, timeToLive);
     }

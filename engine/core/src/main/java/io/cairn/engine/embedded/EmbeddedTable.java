@@ -85,6 +85,16 @@ final class EmbeddedTable implements KeyValueTable {
     }
 
     @Override
+    public long put(final byte[] key, final byte[] value) {
+        if (!calls.allowsDirectPut()) {
+            return KeyValueTable.super.put(key, value);
+        }
+        requireKeyAndValue(key, value);
+        awaited.preload(key, value);
+        return calls.putDirectly(id, key, value);
+    }
+
+    @Override
     public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);

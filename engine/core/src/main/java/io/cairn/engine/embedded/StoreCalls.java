@@ -10,8 +10,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToLongFunction;
 
 /**
  * The calls of one store: chooses their connection, and turns them into futures. Any thread.
@@ -30,10 +30,10 @@ final class StoreCalls {
     private final StoreConnection commands;
     private final LocalReads localReads;
     private final boolean isInvoker;
+    private final ToLongFunction<Call<Long>> putAwaiter;
     private final AtomicInteger asyncCommands = new AtomicInteger();
     private final AtomicInteger incompleteFutures = new AtomicInteger();
-    private final LongAdder begunCalls = new LongAdder();
-    private final LongAdder endedCalls = new LongAdder();
+    private final AtomicInteger openCalls = new AtomicInteger();
     private final AtomicBoolean usesSession = new AtomicBoolean();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -42,6 +42,7 @@ final class StoreCalls {
         this.commands = commands;
         this.localReads = localReads;
         this.isInvoker = isInvoker;
+        putAwaiter = call -> await(outcome(commands, call));
     }
 
     /** @return a pinned state that includes at least the given entry. */
@@ -61,6 +62,28 @@ final class StoreCalls {
     <T> CompletableFuture<T> query(final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
         return asyncCommands.get() == 0 ? submit(group.queries(), Call.Kind.UNORDERED_QUERY, isBlocking, request, decoder) :
             submit(commands, Call.Kind.QUERY, isBlocking, request, decoder);
+    }
+
+    /** Whether this thread may call {@link #putDirectly} now. */
+    boolean allowsDirectPut() {
+        return usesSession.get() && commands.allowsDirect();
+    }
+
+    /** A blocking put, which allocates nothing unless it has to wait or fails. @return the index of its entry. */
+    long putDirectly(final int tableId, final byte[] key, final byte[] value) {
+        openCalls.getAndIncrement();
+        try {
+            if (isClosed.get()) {
+                throw new KeyValueException(ReplyStatus.CLOSED);
+            }
+            return commands.putDirectly(tableId, key, value, putAwaiter);
+        } finally {
+            openCalls.getAndDecrement();
+        }
+    }
+
+    private static <T> CompletableFuture<T> outcome(final StoreConnection connection, final Call<T> call) {
+        return connection.awaitDone(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
     }
 
     long sync() {
@@ -87,9 +110,9 @@ final class StoreCalls {
             connection.requireStack();
         }
         // Counted first: either close() waits for this call, or this call sees that the store is closed.
-        begunCalls.increment();
+        openCalls.getAndIncrement();
         if (isClosed.get()) {
-            endedCalls.increment();
+            openCalls.getAndDecrement();
             return CompletableFuture.failedFuture(new KeyValueException(ReplyStatus.CLOSED));
         }
         if (kind == Call.Kind.COMMAND && !usesSession.get() && !usesSession.getAndSet(true)) {
@@ -102,9 +125,9 @@ final class StoreCalls {
             final Call<T> call = new Call<>(kind, request, decoder, null);
             call.isDirect = isDirect;
             connection.submit(call);
-            return connection.awaitDone(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
+            return outcome(connection, call);
         } finally {
-            endedCalls.increment();
+            openCalls.getAndDecrement();
         }
     }
 
@@ -122,7 +145,7 @@ final class StoreCalls {
                 // Refused at once. The caller still waits below, so no callback is attached yet.
                 done.deliver(future);
             }
-            endedCalls.increment();
+            openCalls.getAndDecrement();
         });
         asyncCommands.addAndGet(commandCount);
         connection.submit(call);
@@ -189,7 +212,7 @@ final class StoreCalls {
         final boolean isInterrupted = Thread.interrupted();
         int idleCount = 0;
         // In invoker mode an unfinished blocking call is further up this stack.
-        while (isInvoker ? commands.isBusy() : endedCalls.sum() != begunCalls.sum()) {
+        while (isInvoker ? commands.isBusy() : openCalls.get() != 0) {
             idleCount = commands.drive(idleCount);
         }
         final long startNs = System.nanoTime();

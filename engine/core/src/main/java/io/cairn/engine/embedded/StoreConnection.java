@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToLongFunction;
 
 /**
  * Lets any number of threads share one {@link CallWindow}, by flat combining (Hendler, Incze, Shavit and Tzafrir, SPAA 2010).
@@ -98,6 +99,36 @@ final class StoreConnection {
             combine();
         }
         return 0;
+    }
+
+    /**
+     * Only after {@link #allowsDirect}. A put that finds the window idle and succeeds in its own duty cycle never becomes a call.
+     *
+     * @param awaiter gives the result of one that does.
+     * @return the index of the put's entry.
+     */
+    long putDirectly(final int tableId, final byte[] key, final byte[] value, final ToLongFunction<Call<Long>> awaiter) {
+        turns.await();
+        Call<Long> call = null;
+        if (round.compareAndSet(IDLE, RUNNING)) {
+            try {
+                final long index = queued.isEmpty() ? window.putDirectly(tableId, key, value) : CallWindow.NOT_SENT;
+                if (index > 0) {
+                    return index;
+                }
+                call = index == CallWindow.SENT ? window.takeSentPut() : null;
+            } finally {
+                if (round.getAndSet(IDLE) == RUN_AGAIN) {
+                    combine();
+                }
+            }
+        }
+        if (call == null) {
+            call = new PutRequest().toCall(tableId, key, value);
+            queued.add(call);
+        }
+        combine();
+        return awaiter.applyAsLong(call);
     }
 
     private void combine() {

@@ -17,9 +17,10 @@ import java.util.function.BooleanSupplier;
  */
 final class WriterTurns {
     private static final long TURN_MIN_NS = TimeUnit.MICROSECONDS.toNanos(200);
-    private static final long TURN_MAX_NS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** A time slice of the scheduler. Each turn begins on a core with cold caches, which costs about 150 µs. */
+    private static final long TURN_MAX_NS = TimeUnit.MILLISECONDS.toNanos(4);
     /** Many threads share this time, so that their waits do not grow with their number. */
-    private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(32);
+    private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(64);
     private static final int SHRINK_FACTOR = 4;
     /** A thread that sends commands more slowly has other work, which could run beside the engine. */
     private static final long COMMAND_INTERVAL_MAX_NS = TimeUnit.MICROSECONDS.toNanos(12);
