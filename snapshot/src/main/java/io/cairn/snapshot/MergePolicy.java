@@ -39,6 +39,11 @@ final class MergePolicy {
         if (increments < Math.max(context.mergeChainLength(), context.chainMax() / 2)) {
             return 0;
         }
+        // If pages go on dying at this pace, a rewrite is due soon and would copy the same pages again.
+        if ((storedBytes(chain) - top.liveBytes()) * (context.chainMax() * 3 / 4) > top.liveBytes() * increments) {
+            return 0;
+        }
+
         // An older element is included once the newer ones together are as large, so a page is copied only when its file doubles.
         int count = 2;
         long bytes = storedBytes(chain.subList(0, count));

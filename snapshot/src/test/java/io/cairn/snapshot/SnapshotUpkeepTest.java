@@ -183,6 +183,22 @@ class SnapshotUpkeepTest {
         assertRestores(DIR);
     }
 
+    @Test
+    void shouldNotMergeIncrementsShortlyBeforeTheWholeStateIsRewritten() {
+        try (SnapshotStore store = new SnapshotStore(large().conclude())) {
+            append(4_000);
+            final int livePages = take(store, state, 1, true).pages().livePages();
+            int increments = 0;
+            while (store.mergedCount() == 0 && increments < 16) {
+                overwrite(livePages / 18);
+                take(store, state, 2 + increments++, true);
+                settle(store);
+            }
+            assertTrue(increments > 8 && increments <= 12, increments + " increments");
+            assertFalse(store.newest().orElseThrow().isIncremental());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {4_000, 16_000})
     void shouldBoundWritesAndSpaceWhateverTheSizeOfTheState(final int keyCount) {
