@@ -381,8 +381,8 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         while (applied < limit) {
             if (applied == lookedAt) {
                 final long left = limit - applied;
-                // One entry may be a batch of many keys, whose reads from the disk can overlap.
-                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing();
+                // One entry may be a batch of many keys, whose reads from the disk can overlap. A direct command has only one.
+                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && !pending.isDirect(limit);
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
             if (Outlined.call(APPLY, this, 0) == 0 || throttle.isBatchFull()) {
