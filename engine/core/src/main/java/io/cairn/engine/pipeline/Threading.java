@@ -94,9 +94,7 @@ final class Threading {
      * the Syncer keeps its thread.
      */
     boolean isSyncerThreaded() {
-        final boolean isOneThread = mode == ThreadingMode.INVOKER || mode == ThreadingMode.SINGLE || mode == ThreadingMode.CALLERS;
-        return settings.backgroundThreads() &&
-            !(isOneThread && durability == Durability.GROUP && !configuration.bool(ConfigKeys.SYNCER_THREAD));
+        return settings.backgroundThreads() && !ThreadChoice.syncsInline(mode, configuration);
     }
 
     /**

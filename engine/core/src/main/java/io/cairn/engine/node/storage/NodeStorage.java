@@ -253,7 +253,7 @@ public final class NodeStorage implements AutoCloseable {
             .segmentsAhead((int)configuration.integer(ConfigKeys.WAL_SEGMENTS_AHEAD))
             .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
             .preparingGently(settings.backgroundThreads())
-            .pollingWrites(settings.backgroundThreads() && DevicePolling.isAllowed(configuration))
+            .pollingWrites(DevicePolling.suitsWrites(settings))
             .forceMethod(ForceMethods.of(configuration))
             .acknowledgesUnforced(configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP)
             .epochClockMs(settings.epochClock()::time);
