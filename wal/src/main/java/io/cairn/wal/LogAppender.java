@@ -43,6 +43,7 @@ final class LogAppender {
     private long tailAddress;
     private int tailLimit;
     private int commandLimit;
+    private boolean lacksEndMarks;
     private int crcState;
     private LogIndex logIndex;
     private int offset;
@@ -84,6 +85,7 @@ final class LogAppender {
         tailAddress = segment.address();
         tailLimit = segment.limit();
         commandLimit = tailLimit - Math.min(RESERVE_MAX, (tailLimit - SegmentDescriptor.RECORDS_OFFSET) / RESERVE_SHARE);
+        lacksEndMarks = usesEndMarks && !segment.allowsEndMarks();
         crcState = segment.crcState();
         logIndex = segment.index();
         offset = newOffset;
@@ -111,7 +113,7 @@ final class LogAppender {
         payload.boundsCheck(payloadOffset, payloadLength);
         final int recordLength = RecordDescriptor.HEADER_LENGTH + payloadLength;
         final int alignedLength = recordLength + RecordDescriptor.ALIGNMENT - 1 & -RecordDescriptor.ALIGNMENT;
-        if (alignedLength > commandLimit - offset || logIndex.isNoted(type, term, offset) && !logIndex.hasRoom(type, term)) {
+        if (alignedLength > commandLimit - offset || endsEarly(type, term)) {
             final long status = makeRoom(type, term, alignedLength);
             if (status < 0) {
                 return status;
@@ -211,11 +213,17 @@ final class LogAppender {
         knownDurable = LogPositions.index(positions.durable());
     }
 
+    /** A segment ends before it is full if its index is, or if each commit to it would take a second write and a better segment is ready. */
+    private boolean endsEarly(final int type, final long term) {
+        return logIndex.isNoted(type, term, offset) && !logIndex.hasRoom(type, term) ||
+            lacksEndMarks && offset > SegmentDescriptor.RECORDS_OFFSET && allocator.readyCount() > 0;
+    }
+
     private long makeRoom(final int type, final long term, final int alignedLength) {
         if (inline) {
             allocator.prepareForRoll();
         }
-        if (alignedLength > tailLimit - offset || logIndex.isNoted(type, term, offset) && !logIndex.hasRoom(type, term)) {
+        if (alignedLength > tailLimit - offset || endsEarly(type, term)) {
             return roll();
         }
         return type == RecordDescriptor.NO_OP || type == RecordDescriptor.CONFIGURATION || allocator.readyCount() > 0 ? 0 : noSegment();

@@ -145,6 +145,42 @@ final class EndMarkTest {
         assertEquals(LAST, fixture.open().recovery().undecidedIndex());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void shouldLeaveASegmentOfVersionOneOnceAnotherIsPrepared(final int oldEntries) {
+        reopenInASegmentOfVersionOne(oldEntries);
+        commit(oldEntries + 1, 5);
+        final long before = disk.operations();
+        commit(6, 6);
+        assertEquals(2, disk.operations() - before);
+
+        disk.powerLoss(1);
+        assertEquals(List.of(), fixture.open().recovery().findings());
+        fixture.checkAll(1, 6, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
+    void shouldSurviveAPowerLossWhileItLeavesASegmentOfVersionOne(final int operation) {
+        reopenInASegmentOfVersionOne(3);
+        disk.losePowerAt(disk.operations() + operation);
+        assertThrows(SimulatedCrash.class, () -> commit(4, 4));
+        disk.powerLoss(operation);
+
+        final int last = (int)WriteAheadLog.index(fixture.open().appendedPosition());
+        commit(Math.max(3, last) + 1, 6);
+        fixture.checkAll(1, 6, 1);
+    }
+
+    private void reopenInASegmentOfVersionOne(final int entries) {
+        fixture.method = ForceMethod.MSYNC_RANGE;
+        fixture.open();
+        commit(1, entries);
+        fixture.log.close();
+        usePwrite();
+        fixture.open().allocator().doWork();
+    }
+
     @Test
     void shouldLoseItsEndWhenOpenedAsAMemberWithoutTheEndMark() {
         commitAndLosePower();
