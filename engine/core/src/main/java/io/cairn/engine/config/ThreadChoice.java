@@ -55,16 +55,6 @@ public final class ThreadChoice {
         return mode == ThreadingMode.INVOKER || mode == ThreadingMode.DEDICATED && cores > FEW_CORES ? DriverMode.SHARED : DriverMode.INVOKER;
     }
 
-    /**
-     * @param mode          that {@link #of} gave.
-     * @param configuration of the node.
-     * @return true if the thread that appends to the log also fsyncs it.
-     */
-    public static boolean syncsInline(final ThreadingMode mode, final EffectiveConfiguration configuration) {
-        return (mode == ThreadingMode.INVOKER || mode == ThreadingMode.SINGLE || mode == ThreadingMode.CALLERS) &&
-            configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP && !configuration.bool(ConfigKeys.SYNCER_THREAD);
-    }
-
     /** Says behind the value what it comes to. */
     static void explain(final Map<ConfigKey, Setting> settings, final int cores) {
         final String onCores = " on " + cores + (cores == 1 ? " core: " : " cores: ");

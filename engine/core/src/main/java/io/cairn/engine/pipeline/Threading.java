@@ -94,7 +94,7 @@ final class Threading {
      * the Syncer keeps its thread.
      */
     boolean isSyncerThreaded() {
-        return settings.backgroundThreads() && !ThreadChoice.syncsInline(mode, configuration);
+        return settings.backgroundThreads() && !settings.syncsInline(mode);
     }
 
     /**

@@ -27,6 +27,6 @@ final class DevicePolling {
             Runtime.getRuntime().availableProcessors(),
             settings.member(),
             settings.stateMachineSupplier() == NodeSettings.KEY_VALUE_MACHINE);
-        return settings.backgroundThreads() && isAllowed(configuration) && ThreadChoice.syncsInline(mode, configuration);
+        return settings.backgroundThreads() && isAllowed(configuration) && settings.syncsInline(mode);
     }
 }

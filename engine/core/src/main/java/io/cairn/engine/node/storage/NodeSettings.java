@@ -1,6 +1,9 @@
 package io.cairn.engine.node.storage;
 
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ThreadingMode;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.StorageIo;
@@ -48,4 +51,10 @@ public record NodeSettings(
 
     /** The key-value machine, which any thread may run. */
     public static final Supplier<StateMachine> KEY_VALUE_MACHINE = KeyValueStateMachine::new;
+
+    /** Whether the thread that appends to the log also fsyncs it, in a mode other than {@code auto}. */
+    public boolean syncsInline(final ThreadingMode mode) {
+        return (mode == ThreadingMode.INVOKER || mode == ThreadingMode.SINGLE || mode == ThreadingMode.CALLERS) &&
+            configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP && !configuration.bool(ConfigKeys.SYNCER_THREAD);
+    }
 }
