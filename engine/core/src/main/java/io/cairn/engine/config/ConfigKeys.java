@@ -32,7 +32,8 @@ public final class ConfigKeys {
     public static final ConfigKey DURABILITY_GATHER = register(ConfigKey.duration("durability.gather", "300us").between("1us", "100ms").zeroIsOff()
         .doc("Maximum group commit delay when one thread both accepts commands and fsyncs. An fsync waits for as many entries as the previous one "
             + "covered, but at most this long after it and at most three times the duration of an fsync. If eight or more commands queued up during "
-            + "the previous fsync, it waits only until those are appended.")
+            + "the previous fsync, it waits only until those are appended. "
+            + "In callers mode it first waits for callers that the previous fsync answered and that are still waking up.")
         .cost("Longer fsyncs less often and saves CPU; when the load drops, a command waits up to this long."));
 
     /** Whether the Syncer has a thread of its own where it need not have one. */

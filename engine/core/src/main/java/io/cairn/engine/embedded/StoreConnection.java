@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.pipeline.link.BlockedCallers;
 import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.engine.pipeline.link.YieldBackoff;
 import io.cairn.fsm.jit.Outlined;
@@ -36,6 +37,8 @@ final class StoreConnection {
     private final CallWindow window;
     /** Null unless callers run the engine and get their replies at once. */
     private final WriterTurns turns;
+    /** Null unless callers run the fsync. */
+    private final BlockedCallers blocked;
     private final CallbackExecutor callbacks;
     private final boolean isInvoker;
     private final boolean areRepliesSlow;
@@ -68,6 +71,7 @@ final class StoreConnection {
         this.isRemote = isRemote;
         window = new CallWindow(client, sessionTimeoutNs);
         turns = client.runsEngine() && !areRepliesSlow ? new WriterTurns(window::hasOnlyBlockingCommands) : null;
+        blocked = client.channel().blockedCallers();
         client.skipStackCheck();
         if (!isInvoker) {
             client.channel().listener(this::combine);
@@ -216,6 +220,24 @@ final class StoreConnection {
 
     /** @return false if the thread was interrupted first; the call then goes on without it. */
     boolean awaitDone(final Call<?> call) {
+        if (!isCounted(call)) {
+            return idleUntilDone(call);
+        }
+        blocked.enter();
+        try {
+            return idleUntilDone(call);
+        } finally {
+            if (blocked.leave(client.inFlight())) {
+                client.wakeEngine();
+            }
+        }
+    }
+
+    private boolean isCounted(final Call<?> call) {
+        return blocked != null && call.kind == Call.Kind.COMMAND && call.isBlocking();
+    }
+
+    private boolean idleUntilDone(final Call<?> call) {
         int idleCount = 0;
         while (!call.isDone) {
             if (Thread.currentThread().isInterrupted()) {
@@ -237,6 +259,8 @@ final class StoreConnection {
             if (!call.isDone) {
                 combine();
             }
+        } else if (isCounted(call) && call.isSent && blocked.tryDefer(client.inFlight())) {
+            call.waiter = Thread.currentThread();
         } else if (call.isBlocking() && (call.isSent || round.get() == IDLE) && client.lend() > 0) {
             return 0;
         } else if (isRemote || idleCount >= SPINS + YIELDS || areRepliesSlow && call.isSent && client.inFlight() >= Math.max(2, CORES)) {

@@ -7,6 +7,7 @@ import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.cluster.replication.MemberCore;
 import io.cairn.engine.cluster.replication.MemberSettings;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.node.storage.NodeSettings;
@@ -15,6 +16,7 @@ import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.applier.ApplierAgent;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
+import io.cairn.engine.pipeline.link.BlockedCallers;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CombinerLock;
@@ -124,7 +126,7 @@ public final class Pipeline implements AutoCloseable {
             park,
             sequencer,
             new ApplierAgent(settings, storage, core.stateConfiguration(), path, applierRequests, syncerRequests, reports),
-            new SyncerAgent(settings, storage, syncerRequests, sequencerWakeup, statistics, !threading.isSyncerThreaded()),
+            new SyncerAgent(settings, storage, syncerRequests, sequencerWakeup, statistics, !threading.isSyncerThreaded(), path.clients()),
             snapshotter,
             storage.log().allocator());
         invoked = threads.invoked();
@@ -252,8 +254,15 @@ public final class Pipeline implements AutoCloseable {
         final ClientChannel channel = path.clients().register(inFlightMax);
         if (lent != null) {
             channel.direct(new DirectCommand(channel.id(), this::lend));
+            channel.blockedCallers(gathersCallers() ? new BlockedCallers() : null);
         }
         return channel;
+    }
+
+    /** Not on a member, whose callers also wait for a quorum after their fsync. */
+    private boolean gathersCallers() {
+        return member.transport() == null && !threading.isSyncerThreaded() && configuration.durationNs(ConfigKeys.DURABILITY_GATHER) > 0 &&
+            configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
     }
 
     private int lend(final DirectCommand command) {

@@ -26,6 +26,7 @@ public final class ClientChannel {
     private ClientRegistry registry;
     private boolean isSignalled = true;
     private DirectCommand direct;
+    private BlockedCallers blockedCallers;
 
     private final Position backPressured = new Position(0);
 
@@ -126,6 +127,16 @@ public final class ClientChannel {
     /** Before the channel is handed out. */
     public void direct(final DirectCommand value) {
         direct = value;
+    }
+
+    /** @return null unless the client's threads run the fsync, and group commit waits for them. */
+    public BlockedCallers blockedCallers() {
+        return blockedCallers;
+    }
+
+    /** Before the channel is handed out. */
+    public void blockedCallers(final BlockedCallers value) {
+        blockedCallers = value;
     }
 
     void registry(final ClientRegistry value) {

@@ -134,6 +134,15 @@ public final class ClientRegistry {
         listening = more;
     }
 
+    /** @return the {@link BlockedCallers} of all clients. Any thread. */
+    public int blockedCallerCount() {
+        int count = 0;
+        for (final ClientChannel channel : listening) {
+            count += channel.blockedCallers() == null ? 0 : channel.blockedCallers().count();
+        }
+        return count;
+    }
+
     /** After a duty cycle: signals the listeners that have replies. Any thread. */
     public void signalReplies() {
         for (final ClientChannel channel : listening) {

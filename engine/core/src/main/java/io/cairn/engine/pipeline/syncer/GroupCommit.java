@@ -1,5 +1,7 @@
 package io.cairn.engine.pipeline.syncer;
 
+import java.util.function.IntSupplier;
+
 /**
  * When the next force of a group of commands begins. Callers that were answered by one force come back together, but not at the same instant: who
  * forces for the first of them lets all others wait for that force and then for their own, and processor and device work twice. So a force begins
@@ -9,6 +11,9 @@ package io.cairn.engine.pipeline.syncer;
  * <p>Load that does not wait for its replies gains nothing from this: each group would only be held back until it is as large as the one before. Such
  * load shows in the entries that queue up during an fsync. Where they are already a good group, the next fsync begins at once. A backlog of
  * several batches is appended first, for at most as long as the last fsync took, or a slow disk would commit only one batch per fsync.
+ *
+ * <p>By those rules alone, blocking callers settle into two groups that take turns, and each command takes two fsyncs. So an fsync also waits for
+ * callers that have their reply and are still waking up, for at most as long as an fsync takes.
  *
  * <p>Only the beginning of a force is put off, so nothing is acknowledged that is not forced. Owned by the Syncer.
  */
@@ -22,6 +27,7 @@ final class GroupCommit {
     private static final int BACKLOG_ENTRIES = 128;
 
     private final long waitMaxNs;
+    private final IntSupplier blockedCallers;
     private long usualForceNs;
     private long beganNs;
     private long lastEntries;
@@ -30,9 +36,13 @@ final class GroupCommit {
     private boolean hasQueuedUp;
     private boolean isDraining;
 
-    /** @param waitMaxNs longest time from the beginning of one force to that of the next one while entries wait; 0 forces at once. */
-    GroupCommit(final long waitMaxNs) {
+    /**
+     * @param waitMaxNs      longest time between two fsyncs while entries wait; 0 fsyncs at once.
+     * @param blockedCallers how many threads are inside a blocking command, answered or not.
+     */
+    GroupCommit(final long waitMaxNs, final IntSupplier blockedCallers) {
         this.waitMaxNs = waitMaxNs;
+        this.blockedCallers = blockedCallers;
     }
 
     /**
@@ -44,6 +54,9 @@ final class GroupCommit {
         hasQueuedUp |= seenEntries == 0 && waiting >= QUEUED_GROUP_MIN;
         isDraining = waitMaxNs > 0 && waiting - seenEntries >= BACKLOG_ENTRIES && nowNs - endedNs < endedNs - beganNs;
         seenEntries = waiting;
+        if (nowNs - endedNs < Math.min(waitMaxNs, usualForceNs) && lastEntries > 0 && waiting < blockedCallers.getAsInt()) {
+            return false;
+        }
         return !isDraining && (hasQueuedUp || waiting >= lastEntries || nowNs - beganNs >= Math.min(waitMaxNs, FORCES_MAX * usualForceNs));
     }
 

@@ -8,6 +8,7 @@ import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.BackgroundPark;
+import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.RequestSlot;
 import io.cairn.engine.pipeline.link.SyncerRequests;
@@ -63,6 +64,7 @@ public final class SyncerAgent implements Agent {
      * @param sequencerWakeup after each of them, and after a force.
      * @param statistics      hear of forces, and of damage.
      * @param isForcedInline  true where the thread that takes commands runs this agent.
+     * @param clients         whose blocked callers a group waits for.
      */
     public SyncerAgent(
         final NodeSettings settings,
@@ -70,7 +72,8 @@ public final class SyncerAgent implements Agent {
         final SyncerRequests requests,
         final Wakeup sequencerWakeup,
         final EngineStatistics statistics,
-        final boolean isForcedInline) {
+        final boolean isForcedInline,
+        final ClientRegistry clients) {
         this.requests = requests;
         this.sequencerWakeup = sequencerWakeup;
         this.statistics = statistics;
@@ -88,7 +91,7 @@ public final class SyncerAgent implements Agent {
         budget = level == Durability.GROUP && settings.backgroundThreads() && clock instanceof SystemNanoClock ? log.ioBudget() : null;
         // A Syncer with a thread of its own holds nobody up while it forces; agents that are turned by hand come as late as whoever turns them wants.
         gathering = new GroupCommit(
-            isForcedInline && settings.backgroundThreads() ? configuration.durationNs(ConfigKeys.DURABILITY_GATHER) : 0);
+            isForcedInline && settings.backgroundThreads() ? configuration.durationNs(ConfigKeys.DURABILITY_GATHER) : 0, clients::blockedCallerCount);
     }
 
     @Override

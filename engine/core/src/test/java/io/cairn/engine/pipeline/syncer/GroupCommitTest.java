@@ -9,7 +9,8 @@ final class GroupCommitTest {
     private static final long WAIT_MAX_NS = 400;
     private static final long FORCE_NS = 150;
 
-    private final GroupCommit gathering = new GroupCommit(WAIT_MAX_NS);
+    private int blockedCallers;
+    private final GroupCommit gathering = new GroupCommit(WAIT_MAX_NS, () -> blockedCallers);
     private long nowNs = Long.MAX_VALUE - 1_000;
 
     @Test
@@ -50,7 +51,7 @@ final class GroupCommitTest {
 
     @Test
     void shouldNotTakeAnOutlierForWhatAForceTakes() {
-        final GroupCommit unbounded = new GroupCommit(Long.MAX_VALUE);
+        final GroupCommit unbounded = new GroupCommit(Long.MAX_VALUE, () -> 0);
         unbounded.forced(nowNs, nowNs + FORCE_NS, 4);
         unbounded.forced(nowNs, nowNs + 1_000 * FORCE_NS, 4);
         assertTrue(unbounded.isComplete(1, nowNs + 4 * FORCE_NS));
@@ -58,7 +59,7 @@ final class GroupCommitTest {
 
     @Test
     void shouldForceAtOnceWhereItIsOff() {
-        final GroupCommit off = new GroupCommit(0);
+        final GroupCommit off = new GroupCommit(0, () -> 100);
         off.forced(nowNs, nowNs + FORCE_NS, 100);
         assertTrue(off.isComplete(1, nowNs + FORCE_NS));
     }
@@ -81,6 +82,37 @@ final class GroupCommitTest {
         force(520);
         assertFalse(gathering.isComplete(256, nowNs));
         assertTrue(gathering.isComplete(512, nowNs + FORCE_NS));
+    }
+
+    @Test
+    void shouldJoinTwoGroupsOfCallersThatTakeTurns() {
+        blockedCallers = 16;
+        force(8);
+        assertFalse(gathering.isComplete(8, nowNs));
+        assertFalse(gathering.isComplete(15, nowNs));
+        assertTrue(gathering.isComplete(16, nowNs));
+    }
+
+    @Test
+    void shouldStopWaitingForCallersThatHaveReturned() {
+        blockedCallers = 16;
+        force(8);
+        assertFalse(gathering.isComplete(8, nowNs));
+        blockedCallers = 8;
+        assertTrue(gathering.isComplete(8, nowNs));
+    }
+
+    @Test
+    void shouldWaitForADescheduledCallerNoLongerThanAnFsyncOrTheSetting() {
+        blockedCallers = 2;
+        force(1);
+        assertFalse(gathering.isComplete(1, nowNs + FORCE_NS - 1));
+        assertTrue(gathering.isComplete(1, nowNs + FORCE_NS));
+
+        final GroupCommit slow = new GroupCommit(WAIT_MAX_NS, () -> 2);
+        slow.forced(nowNs - 10 * WAIT_MAX_NS, nowNs, 1);
+        assertFalse(slow.isComplete(1, nowNs + WAIT_MAX_NS - 1));
+        assertTrue(slow.isComplete(1, nowNs + WAIT_MAX_NS));
     }
 
     private void force(final int entries) {
