@@ -4,6 +4,7 @@ import io.cairn.wal.io.IoBudget;
 
 import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** Spreads the preparation of a segment over time, unless the appender is about to need it. Owner: the {@link SegmentAllocator}. */
 final class PreparationPace {
@@ -11,17 +12,23 @@ final class PreparationPace {
     private static final int REST_SHARE = 3;
     private static final long REST_MAX_NS = 5_000_000L;
     private static final long REST_AHEAD_NS = 20_000_000L;
+    /** Each slice delays a commit. At 50 slices a second that sets the p99 of a single writer, who fills about ten. */
+    private static final int RESTS_AHEAD_MAX = 5;
 
     private final boolean isGentle;
     private final IoBudget budget;
     private final PreTouch preTouch;
     private final Queue<Segment> ready;
+    private final BooleanSupplier hasSpaceToFree;
     private long sliceStartNs;
     private long unsyncedBytes;
     private long preparedBytes;
     private volatile boolean isHurried;
 
-    PreparationPace(final boolean isGentle, final IoBudget budget, final PreTouch preTouch, final Queue<Segment> ready) {
+    /** @param hasSpaceToFree whether the allocator has files to delete, which wait for this segment. */
+    PreparationPace(
+        final boolean isGentle, final IoBudget budget, final PreTouch preTouch, final Queue<Segment> ready, final BooleanSupplier hasSpaceToFree) {
+        this.hasSpaceToFree = hasSpaceToFree;
         this.isGentle = isGentle;
         this.budget = budget;
         this.preTouch = preTouch;
@@ -64,6 +71,10 @@ final class PreparationPace {
         final long pauseNs = budget.charge(sliceStartNs, nowNs);
         final long restNs = pauseNs > 0 && isAhead() ? REST_AHEAD_NS : Math.min(REST_MAX_NS, REST_SHARE * (nowNs - sliceStartNs));
         LockSupport.parkNanos(Math.max(pauseNs, restNs));
+        for (int rests = 1; rests < RESTS_AHEAD_MAX && pauseNs > 0 && isAhead() && !isHurried && !hasSpaceToFree.getAsBoolean(); rests++) {
+            preTouch.doWork();
+            LockSupport.parkNanos(REST_AHEAD_NS);
+        }
         sliceStartNs = System.nanoTime();
     }
 

@@ -68,7 +68,7 @@ public final class SegmentAllocator implements Agent {
         removal = new GradualRemoval(storageIo, dir);
         ready = new OneToOneConcurrentArrayQueue<>(Math.max(2, context.segmentsAhead()));
         preTouch = new PreTouch(context, cursors);
-        pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready);
+        pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree);
         factory = new SegmentFactory(context, clusterId, metadata, health, pace, preTouch, () -> diskFull = true);
         eviction = new SegmentEviction(storageIo, cursors);
     }
@@ -144,6 +144,10 @@ public final class SegmentAllocator implements Agent {
      */
     public boolean isTrimmed() {
         return isTrimmed;
+    }
+
+    private boolean hasSpaceToFree() {
+        return isTrimming || !retired.isEmpty() || removal.isFreeing();
     }
 
     private int trimOne() {
