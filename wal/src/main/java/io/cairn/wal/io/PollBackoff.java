@@ -33,7 +33,11 @@ final class PollBackoff {
     }
 
     void onPolled(final long elapsedNs) {
-        final int gain = elapsedNs > DESCHEDULED_NS ? -DESCHEDULED_COST : elapsedNs > TIMEOUT_NS ? -1 : 1;
+        onPolled(elapsedNs, elapsedNs > TIMEOUT_NS);
+    }
+
+    void onPolled(final long elapsedNs, final boolean hasTimedOut) {
+        final int gain = elapsedNs > DESCHEDULED_NS ? -DESCHEDULED_COST : hasTimedOut ? -1 : 1;
         credit = Math.min(CREDIT_MAX, credit + gain);
         if (credit < 0) {
             credit = CREDIT_INITIAL;

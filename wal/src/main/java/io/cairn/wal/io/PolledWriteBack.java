@@ -20,6 +20,8 @@ import java.util.List;
 public final class PolledWriteBack {
     /** A longer range comes from so many callers that they need the core. */
     private static final int LENGTH_MAX = 8 << 10;
+    /** Short, because on a busy host a write that is late completes sooner once this thread sleeps. */
+    private static final long SPIN_MAX_NS = 100_000;
     /** A {@code struct cachestat_range}, and then a {@code struct cachestat}. */
     private static final int STATISTICS_OFFSET = 2 * Long.BYTES;
     private static final int WRITE_BACK_PAGES_OFFSET = STATISTICS_OFFSET + 2 * Long.BYTES;
@@ -59,8 +61,8 @@ public final class PolledWriteBack {
             isRefused = !PosixMemory.cacheStatistics(fd, address, address + STATISTICS_OFFSET);
             isWritten = !isRefused && memory.getLong(WRITE_BACK_PAGES_OFFSET) == 0;
             elapsedNs = System.nanoTime() - startNs;
-        } while (!isWritten && !isRefused && elapsedNs <= PollBackoff.TIMEOUT_NS);
-        backoff.onPolled(elapsedNs);
+        } while (!isWritten && !isRefused && elapsedNs <= SPIN_MAX_NS);
+        backoff.onPolled(elapsedNs, !isWritten);
         return isWritten;
     }
 }
