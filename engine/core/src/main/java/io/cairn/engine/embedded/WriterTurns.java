@@ -25,11 +25,18 @@ final class WriterTurns {
     /** A thread that sends commands more slowly has other work, which could run beside the engine. */
     private static final long COMMAND_INTERVAL_MAX_NS = TimeUnit.MICROSECONDS.toNanos(12);
     private static final int COLLISIONS_MIN = 16;
+    private static final int COMMANDS_PER_CLOCK_READ = 16;
+    /** The successor's timer is late by this part of a turn, so that a holder that keeps writing comes first. */
+    private static final int GRACE_DIVISOR = 8;
 
     private final BooleanSupplier isBusy;
     private final ReentrantLock watcher = new ReentrantLock(true);
     /** Null while everybody goes ahead. */
     private volatile Thread holder;
+    /** The thread that is next, while it is parked. It publishes the two fields below. */
+    private volatile Thread successor;
+    private long turnEndNs;
+    private int fastCommands;
     private final AtomicInteger holderCommands = new AtomicInteger();
     /** Guarded by the watcher's lock. */
     private long turnNs = TURN_MIN_NS;
@@ -40,14 +47,12 @@ final class WriterTurns {
         this.isBusy = isBusy;
     }
 
-    /** Before a blocking command. Waits for at most a turn for each thread that came earlier. */
+    /** Before a blocking command. Waits for about a turn for each thread that came earlier. */
     void await() {
         final Thread current = holder;
         if (current == null) {
             count(isBusy.getAsBoolean());
-        } else if (current == Thread.currentThread()) {
-            holderCommands.lazySet(holderCommands.get() + 1);
-        } else {
+        } else if (current != Thread.currentThread() || tryHandOver()) {
             watcher.lock();
             try {
                 watch();
@@ -55,6 +60,22 @@ final class WriterTurns {
                 watcher.unlock();
             }
         }
+    }
+
+    /**
+     * A fast holder ends its turn itself, between two commands. A successor that its timer wakes finds a command in flight, and may take the core
+     * from the thread that has to finish it.
+     */
+    private boolean tryHandOver() {
+        final int commands = holderCommands.get() + 1;
+        holderCommands.lazySet(commands);
+        final Thread next = commands % COMMANDS_PER_CLOCK_READ == 0 ? successor : null;
+        if (next == null || commands - fastCommands < 0 || System.nanoTime() - turnEndNs < 0) {
+            return false;
+        }
+        holder = next;
+        LockSupport.unpark(next);
+        return true;
     }
 
     private void count(final boolean isColliding) {
@@ -74,10 +95,14 @@ final class WriterTurns {
         }
         final long startNs = System.nanoTime();
         final int startCommands = holderCommands.get();
-        LockSupport.parkNanos(this, turnNs);
+        turnEndNs = startNs + turnNs;
+        fastCommands = startCommands + (int)(turnNs / COMMAND_INTERVAL_MAX_NS);
+        successor = Thread.currentThread();
+        LockSupport.parkNanos(this, turnNs + turnNs / GRACE_DIVISOR);
+        successor = null;
 
         // While the engine is what holds the thread up, more threads would only add to that.
-        final boolean isSlow =
+        final boolean isSlow = holder != Thread.currentThread() &&
             (holderCommands.get() - startCommands) * COMMAND_INTERVAL_MAX_NS < System.nanoTime() - startNs && !isBusy.getAsBoolean();
         holder = isSlow && turnNs == TURN_MIN_NS ? null : Thread.currentThread();
         final long limitNs = Math.min(TURN_MAX_NS, ROUND_NS / (watcher.getQueueLength() + 1));

@@ -57,6 +57,26 @@ class WriterTurnsTest {
         assertFalse(anotherThreadGetsTheTurn());
     }
 
+    @Test
+    void shouldServeOtherThreadsWhileAFastHolderNeverPauses() throws Exception {
+        final AtomicBoolean isDone = new AtomicBoolean();
+        collide(16);
+        final CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
+            while (!isDone.get()) {
+                turns.await();
+            }
+        }, task -> new Thread(task).start());
+        try {
+            for (int turn = 0; turn < 20; turn++) {
+                CompletableFuture.runAsync(turns::await, task -> new Thread(task).start()).get(1, TimeUnit.MINUTES);
+            }
+        } finally {
+            isDone.set(true);
+        }
+        writer.get(1, TimeUnit.MINUTES);
+        assertTrue(anotherThreadGetsTheTurn());
+    }
+
     private boolean anotherThreadGetsTheTurn() throws Exception {
         return CompletableFuture.supplyAsync(() -> {
             turns.await();
