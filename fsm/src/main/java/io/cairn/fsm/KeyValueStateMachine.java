@@ -6,6 +6,7 @@ import io.cairn.fsm.codec.CreateTableDecoder;
 import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
+import io.cairn.fsm.codec.GetDecoder;
 import io.cairn.fsm.codec.IncrementDecoder;
 import io.cairn.fsm.codec.PutDecoder;
 import io.cairn.fsm.codec.PutIfAbsentDecoder;
@@ -136,6 +137,19 @@ public final class KeyValueStateMachine implements StateMachine {
         expectedCount = announcedCount < OVERLAPPING_COMMANDS_MIN ? 0 : announcedCount;
         announcedCount = 0;
         lookups.load();
+    }
+
+    /**
+     * As {@link #expect(DirectBuffer, int, int)}, for a query.
+     *
+     * @param query  buffer of a query that has not been validated.
+     * @param offset of the query.
+     * @param length of the query in bytes.
+     */
+    public void expectQuery(final DirectBuffer query, final int offset, final int length) {
+        if (!lookups.isFull() && reader.read(query, offset, length, Limits.VALUE_BYTES_CAP) == GetDecoder.TEMPLATE_ID) {
+            expect(reader.tableId(), reader.key());
+        }
     }
 
     @Override

@@ -103,6 +103,16 @@ public final class LiveState {
     }
 
     /**
+     * @param version to read at.
+     * @param tableId of a user table.
+     * @param key     to look up.
+     * @return false if the tree decides. Allocates nothing.
+     */
+    public boolean mayBeBuffered(final long version, final int tableId, final byte[] key) {
+        return buffer != null && buffer.mayHold(version, tableId, key);
+    }
+
+    /**
      * @param version  to read at.
      * @param tableId  of a user table.
      * @param isWanted chooses the keys.

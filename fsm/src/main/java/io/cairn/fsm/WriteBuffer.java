@@ -160,6 +160,20 @@ final class WriteBuffer {
 
     /** Any thread. @return the key's newest value at a version; null if the buffer has none; or {@link LiveState#CONFLICT}. */
     byte[] value(final long version, final int tableId, final byte[] key) {
+        final Slot slot = find(version, tableId, key);
+        if (slot == null) {
+            return null;
+        }
+        final byte[] value = copyValue(slot);
+        return isIntact(version) ? value : LiveState.CONFLICT;
+    }
+
+    /** Any thread. @return false if the tree decides. */
+    boolean mayHold(final long version, final int tableId, final byte[] key) {
+        return find(version, tableId, key) != null;
+    }
+
+    private Slot find(final long version, final int tableId, final byte[] key) {
         final int seen = (int)COUNT.getAcquire(this);
         if (seen == 0) {
             return null;
@@ -167,8 +181,7 @@ final class WriteBuffer {
         final int hash = hash(key, 0, key.length);
         for (int i = seen - 1; i >= 0; i--) {
             if (hashes[i] == hash && isVisible(slots[i], version, tableId) && hasKey(slots[i], key)) {
-                final byte[] value = copyValue(slots[i]);
-                return isIntact(version) ? value : LiveState.CONFLICT;
+                return slots[i];
             }
         }
         VarHandle.loadLoadFence();

@@ -87,6 +87,7 @@ public final class StorageEngine implements AutoCloseable {
     private final EngineFailure failure;
     private final AdminServer administration;
     private final NodeSource backupSource;
+    private final LocalReads localReads;
     private final StoreGroup stores;
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean launched;
@@ -145,18 +146,23 @@ public final class StorageEngine implements AutoCloseable {
             new ChangeService(storage.log()::newCursor, pipeline.positions(), EngineContext.KEY_VALUE.equals(storage.machineName()),
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
             new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex));
+        localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null);
         launched = true;
     }
 
-    private StoreGroup newStoreGroup(final boolean isMember) {
+    private LocalReads newLocalReads(final boolean isMember) {
         final int replyBytesMax = (int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8 - ReplyDescriptor.HEADER_LENGTH;
+        return new LocalReads(() -> isServing() ? storage.state().views().live() : null, isMember, replyBytesMax, pipeline.counts().localReads);
+    }
+
+    private StoreGroup newStoreGroup(final boolean isMember) {
         return new StoreGroup(
             () -> new EmbeddedClient(newLink(), null),
             configuration.durationNs(ConfigKeys.SESSION_TIMEOUT),
             threadingMode() == ThreadingMode.INVOKER,
             isMember || configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP,
-            new LocalReads(() -> isServing() ? storage.state().views().live() : null, isMember, replyBytesMax, pipeline.counts().localReads),
+            localReads,
             this::version);
     }
 
@@ -262,7 +268,7 @@ public final class StorageEngine implements AutoCloseable {
      * @return a client; one thread at a time.
      */
     public AsyncKeyValue newClient() {
-        return new EmbeddedClient(newLink(), null);
+        return new EmbeddedClient(newLink(), null, localReads);
     }
 
     /**
@@ -273,7 +279,7 @@ public final class StorageEngine implements AutoCloseable {
      * @return a client; one thread at a time.
      */
     public EmbeddedClient newSessionClient(final String name) {
-        final EmbeddedClient client = new EmbeddedClient(newLink(), null);
+        final EmbeddedClient client = new EmbeddedClient(newLink(), null, localReads);
         try {
             client.session(SessionOpening.open(
                 client, name, configuration.durationNs(ConfigKeys.SESSION_TIMEOUT), () -> !pipeline.hasEnded()));

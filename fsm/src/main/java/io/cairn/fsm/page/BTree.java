@@ -29,9 +29,6 @@ public final class BTree {
 
     /** Null unless other threads read this tree. */
     OptimisticTree optimistic;
-    /** The batch that last prefetched keys of this tree; null if none did. */
-    LookupBatch lookups;
-
     private final PageArena arena;
     private final PageEditor editor;
     private final Catalog catalog;
@@ -451,7 +448,7 @@ public final class BTree {
 
     /** Go down to the leaf that covers the key. @return as {@link SlottedPage#search}. */
     private int find() {
-        final long route = lookups == null ? LookupBatch.NO_ROUTE : lookups.takeRoute(key);
+        final long route = root.lookups == null ? LookupBatch.NO_ROUTE : root.lookups.takeRoute(key);
         long leaf = 0;
         int slot = 0;
         final boolean isRouted = route != LookupBatch.NO_ROUTE;

@@ -107,8 +107,8 @@ public final class LookupBatch {
      */
     public void addPut(final BTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength, final int valueLength) {
         valueLengths[count] = valueLength;
-        if (tree.lookups != this) {
-            tree.lookups = this;
+        if (tree.root().lookups != this) {
+            tree.root().lookups = this;
         }
         add(tree.root(), keyBuffer, keyOffset, keyLength);
     }
@@ -161,10 +161,17 @@ public final class LookupBatch {
 
     /** @return the route of a key of the last load, or {@link #NO_ROUTE}. Keys are asked for in the order of their adding, and may be skipped. */
     long takeRoute(final KeyBuffer key) {
+        final long route = peekRoute(key);
+        nextRoute += route == NO_ROUTE ? 0 : 1;
+        return route;
+    }
+
+    /** As {@link #takeRoute}, but leaves the route for a put of the same key. */
+    long peekRoute(final KeyBuffer key) {
         final long hash = LeafHints.hash(key);
         for (int i = nextRoute; i < routeCount; i++) {
             if (hashes[i] == hash) {
-                nextRoute = i + 1;
+                nextRoute = i;
                 return routes[i];
             }
         }

@@ -63,6 +63,52 @@ public final class OptimisticTree {
      * @return its entry, {@link #ABSENT} or {@link #CONFLICT}.
      */
     public long find(final long version, final byte[] key) {
+        return find(version, key, false);
+    }
+
+    /**
+     * Copies a value without allocating, if the pages on the way are in memory. Only a page that is evicted at this moment is read from the disk.
+     *
+     * @param version to read at.
+     * @param key     to look up.
+     * @param target  takes the value; its content is undefined if the result is negative.
+     * @return the value's length, {@link #ABSENT}, or {@link #CONFLICT}, which here also stands for a page on disk, a key that is stored out of
+     *     line, and a value that exceeds the target or one overflow page.
+     */
+    public int copyIfCached(final long version, final byte[] key, final byte[] target) {
+        final long entry = key.length > shortLengthMax ? CONFLICT : find(version, key, true);
+        if (entry < 0) {
+            return (int)entry;
+        }
+        final int leafId = pageId(entry);
+        final long leaf = arena.address(leafId);
+        final long slot = SlottedPage.slot(leaf, (int)entry);
+        final int field = SlottedPage.value(slot);
+        final long address = SlottedPage.valueAddress(leaf, slot);
+        if (!isUnchanged(leafId, version) || field > target.length) {
+            return CONFLICT;
+        }
+        if (field < 0) {
+            return copyPagedIfCached(version, leafId, field, address, target);
+        }
+        UnsafeApi.copyMemory(null, address, target, Bytes.ARRAY_BASE, field);
+        return isUnchanged(leafId, version) ? field : CONFLICT;
+    }
+
+    private int copyPagedIfCached(final long version, final int leafId, final int field, final long address, final byte[] target) {
+        final int chain = LeafValues.firstPage(address);
+        final int paged = LeafValues.pagedLength(field, address);
+        final int rest = LeafValues.restLength(field);
+        if (!isUnchanged(leafId, version) || paged > Math.min(target.length - rest, OverflowPages.pieceLengthMax(pageSize)) ||
+            arena.addressIfCached(chain) == 0) {
+            return CONFLICT;
+        }
+        Bytes.copy(null, address + LeafValues.SPLIT_HEADER_LENGTH, target, Bytes.ARRAY_BASE + paged, rest);
+        final int start = -LeafValues.pagedOffset(field, pageSize);
+        return isUnchanged(leafId, version) && copyChain(version, chain, start, target, 0, paged) ? paged + rest : CONFLICT;
+    }
+
+    private long find(final long version, final byte[] key, final boolean isCachedOnly) {
         final FrameHints hints = arena.frameHints();
         int cell = 0;
         int width = hints == null ? 0 : hints.width();
@@ -70,6 +116,9 @@ public final class OptimisticTree {
         int pageId = root(version);
         int parentLevel = 0;
         while (pageId >= 0) {
+            if (isCachedOnly && arena.addressIfCached(pageId) == 0) {
+                return CONFLICT;
+            }
             if (parentLevel == 2 && hints != null) {
                 BoundedSearch.keep(hints.prefetchChildren(cell));
                 isHinted = true;

@@ -94,6 +94,10 @@ final class TreeReader {
         if (rootPageId == NULL_PAGE) {
             return 0;
         }
+        final long route = root.lookups == null ? LookupBatch.NO_ROUTE : root.lookups.peekRoute(key);
+        if (route != LookupBatch.NO_ROUTE && follow(rootPageId, route)) {
+            return SlottedPage.slot(leaf, LookupBatch.slotAt(route, 0));
+        }
         int pageId = rootPageId;
         long page = arena.address(pageId);
         while (!SlottedPage.isLeaf(page)) {
@@ -103,5 +107,19 @@ final class TreeReader {
         final int index = search.search(page, pageId, key);
         leaf = page;
         return index >= 0 ? SlottedPage.slot(page, index) : 0;
+    }
+
+    /** @return true if the route, which may be stale, leads to the key. */
+    private boolean follow(final int rootPageId, final long route) {
+        long page = arena.address(rootPageId);
+        while (!SlottedPage.isLeaf(page)) {
+            final int index = LookupBatch.slotAt(route, PageDescriptor.level(page));
+            if (index >= SlottedPage.count(page)) {
+                return false;
+            }
+            page = arena.address(SlottedPage.child(page, index));
+        }
+        leaf = page;
+        return SlottedPage.holds(page, LookupBatch.slotAt(route, 0), key);
     }
 }

@@ -7,6 +7,8 @@ package io.cairn.fsm.page;
 final class TreeRoot {
     int pageId = PageArena.NULL_PAGE;
     long version;
+    /** The batch that last prefetched keys of this tree; null if none did, and for a frozen tree. */
+    LookupBatch lookups;
     private Pin pin;
     private FrozenRoot pinned;
 

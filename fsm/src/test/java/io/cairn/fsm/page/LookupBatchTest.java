@@ -86,7 +86,7 @@ class LookupBatchTest {
     }
 
     @Test
-    void shouldPutWhereTheKeyBelongsAlthoughItsRouteIsOutOfDate() {
+    void shouldGetAndPutWhereTheKeyBelongsAlthoughItsRouteIsOutOfDate() {
         final Random random = new Random(9);
         final Map<Integer, Integer> model = new HashMap<>();
         for (int round = 0; round < 2_000; round++) {
@@ -102,6 +102,7 @@ class LookupBatchTest {
             }
             for (final int number : numbers) {
                 final int length = random.nextInt(100);
+                assertEquals(model.getOrDefault(number, -1), tree.get(numberedKey(number), 0, 16, value, 0, 100));
                 assertEquals(model.put(number, length) == null, tree.put(numberedKey(number), 0, 16, value, 0, length));
             }
         }

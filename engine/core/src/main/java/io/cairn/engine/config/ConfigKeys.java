@@ -34,7 +34,8 @@ public final class ConfigKeys {
             + "covered, but at most this long after it and at most three times the duration of an fsync. If eight or more commands queued up during "
             + "the previous fsync, it waits only until those are appended. "
             + "In callers mode it first waits for callers that the previous fsync answered and that are still waking up.")
-        .cost("Longer fsyncs less often and saves CPU; when the load drops, a command waits up to this long."));
+        .cost("Longer fsyncs less often and saves CPU; when the load drops, a command waits up to this long, "
+            + "or 1 to 2 ms if callers that are waking up get no core."));
 
     /** Whether the Syncer has a thread of its own where it need not have one. */
     public static final ConfigKey SYNCER_THREAD = register(ConfigKey.bool("syncer.thread", "false")

@@ -65,6 +65,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private final KeyValueLookup lookup = new KeyValueLookup();
     private final UnsafeBuffer keyBuffer = new UnsafeBuffer(0, 0);
     private final MutableDirectBuffer scratch = new ExpandableArrayBuffer(512);
+    /** Null where every get takes the pipeline. */
+    private final LocalGet localGet;
 
     private SessionIdentity session;
     private ReplyHandler handler;
@@ -81,6 +83,18 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
      * @param session null for commands that need not be exactly-once.
      */
     public EmbeddedClient(final ClientLink link, final SessionIdentity session) {
+        this(link, session, null);
+    }
+
+    /**
+     * Internal.
+     *
+     * @param link    to the engine.
+     * @param session of the client, or null.
+     * @param reads   of an engine in this process, or null.
+     */
+    public EmbeddedClient(final ClientLink link, final SessionIdentity session, final LocalReads reads) {
+        localGet = reads == null || reads.needsReadIndex() ? null : new LocalGet(reads, link.channel().bodyBytesMax());
         this.ingress = link.ingress();
         this.channel = link.channel();
         this.isOpen = link.isOpen();
@@ -131,6 +145,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long get(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
+        if (localGet != null && inFlight == 0 && !closed && localGet.tryRead(nextCorrelationId(), tableId, key, keyOffset, keyLength)) {
+            return occupySlot(0);
+        }
         return query(scratch, 0, commands.encodeGet(scratch, 0, tableId, key, keyOffset, keyLength));
     }
 
@@ -452,7 +469,16 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     /** As {@link #poll(ReplyHandler, int)}, and says nothing about what is asked next. */
     private int takeReplies(final ReplyHandler replyHandler, final int limit) {
         drive();
-        return readReplies(replyHandler, limit);
+        if (!hasLocalReply() || limit <= 0) {
+            return readReplies(replyHandler, limit);
+        }
+        free(slotOf(localGet.correlationId()));
+        localGet.deliver(replyHandler);
+        return 1 + (inFlight == 0 ? 0 : readReplies(replyHandler, limit - 1));
+    }
+
+    private boolean hasLocalReply() {
+        return localGet != null && localGet.hasReply();
     }
 
     /** In invoker mode: one duty cycle of the engine. */
@@ -526,7 +552,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         if (settle(correlationId, status, index)) {
             handler.onReply(correlationId, status, index, buffer, offset + ReplyDescriptor.HEADER_LENGTH, length - ReplyDescriptor.HEADER_LENGTH);
         }
-        return Action.COMMIT;
+        // The reply to a get that the handler sent precedes those to its later requests.
+        return hasLocalReply() ? Action.BREAK : Action.COMMIT;
     }
 
     /** Frees the slot of a request. @return false if it was answered before. */

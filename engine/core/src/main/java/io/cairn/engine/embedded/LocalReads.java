@@ -60,6 +60,15 @@ public final class LocalReads {
         return states.get() != null;
     }
 
+    /** @return null if there is none or the engine does not serve. */
+    LiveState state() {
+        return states.get();
+    }
+
+    void onAnswered() {
+        answered.increment();
+    }
+
     boolean needsReadIndex() {
         return needsReadIndex;
     }

@@ -2,6 +2,7 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -13,6 +14,8 @@ import io.cairn.engine.history.LinearizabilityChecker;
 import io.cairn.engine.history.Operation;
 import io.cairn.engine.history.Verdict;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.KeyValueReplies;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -90,7 +93,11 @@ public final class ThreadedRegisters {
         }
         final List<Future<List<Operation>>> parts = IntStream.range(0, THREADS).mapToObj(thread -> {
             final SplittableRandom own = random.split();
-            return threads.submit(() -> Stream.generate(() -> next(thread, own)).limit(OPERATIONS).toList());
+            return threads.submit(() -> {
+                try (AsyncKeyValue client = engine.newClient()) {
+                    return Stream.generate(() -> next(thread, client, own)).limit(OPERATIONS).toList();
+                }
+            });
         }).toList();
         if (changesShape) {
             engine.takeSnapshot().get(1, TimeUnit.MINUTES);
@@ -101,12 +108,12 @@ public final class ThreadedRegisters {
         return history;
     }
 
-    private Operation next(final int thread, final SplittableRandom random) {
+    private Operation next(final int thread, final AsyncKeyValue client, final SplittableRandom random) {
         final String group = random.nextInt(GROUPS + 1) + "/";
         final KeyRange range = KeyRange.prefix(Rows.bytes(group));
         return switch (random.nextInt(changesShape ? 8 : 6)) {
             case 0 -> put(thread, group, random);
-            case 1 -> get(thread, group, () -> text(store.get(key(group, 0))));
+            case 1 -> get(thread, group, () -> text(random.nextBoolean() ? store.get(key(group, 0)) : getAndPoll(client, key(group, 0))));
             case 2, 3 -> get(thread, group, () -> valueOf(
                 store.multiGet(IntStream.range(0, ROWS_MAX).mapToObj(row -> key(group, row)).toList()).stream().filter(Objects::nonNull)));
             case 4, 5 -> get(thread, group, () -> valueOf(store.scan(range).stream().map(KeyValueTable.Row::value)));
@@ -159,6 +166,19 @@ public final class ThreadedRegisters {
             target.accept(key(group, row), Rows.bytes(value + " ".repeat(length - value.length())));
         }
         return value;
+    }
+
+    private static byte[] getAndPoll(final AsyncKeyValue client, final byte[] key) {
+        final byte[][] value = new byte[1][];
+        client.get(AsyncKeyValue.DEFAULT_TABLE, new UnsafeBuffer(key), 0, key.length);
+        client.poll((id, status, index, body, offset, length) -> {
+            if (status == ApplyStatus.OK) {
+                final KeyValueReplies reply = new KeyValueReplies().wrap(body, offset, length);
+                value[0] = new byte[reply.valueLength()];
+                body.getBytes(reply.valueOffset(), value[0]);
+            }
+        }, 1, TimeUnit.MINUTES.toNanos(1));
+        return value[0];
     }
 
     private String iterate(final KeyRange range) {

@@ -98,6 +98,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private final NanoClock clock;
     private final long viewIntervalNs;
     private final LookAhead lookAhead;
+    private final QueryLookAhead queryLookAhead;
     private final ApplyTimer timer;
     private final EntryApplication application = new EntryApplication();
     private final Reply reply = new Reply();
@@ -155,6 +156,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         cursor = storage.applierCursor();
         lookAhead = new LookAhead(cursor);
         queries = path.queries();
+        queryLookAhead = new QueryLookAhead(queries);
         pending = path.pending();
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
@@ -550,6 +552,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         final int clientId = QueryDescriptor.clientId(buffer, offset);
         reply.wrap(body, 0, Math.min(body.capacity(), replies.bodyBytesMax(clientId)));
         try {
+            queryLookAhead.look(machine, offset);
             machine.query(buffer, offset + QueryDescriptor.HEADER_LENGTH, length - QueryDescriptor.HEADER_LENGTH, timestampMs, reply);
             if (reply.hasOverflowed()) {
                 reply.only(ApplyStatus.REPLY_TOO_LONG);
