@@ -32,7 +32,7 @@ final class SnapshotSchedule {
     /** A start may find no page in the system's cache. It then reads from the device all pages in file order, or those that it needs. */
     private static final long NS_PER_WARMED_PAGE = 5_000;
     private static final long NS_PER_MISSED_PAGE = 20_000;
-    /** A larger state is not warmed during the replay, whose own reads would wait behind pages that it does not need. */
+    /** A larger state is not warmed during a short replay, whose own reads would wait behind pages that it does not need. */
     private static final long WARMED_PAGES_MAX = 256 << 10;
     /** A batch is assumed to touch another page for each this many bytes. */
     private static final long LOG_BYTES_PER_PAGE = 512;
@@ -92,8 +92,16 @@ final class SnapshotSchedule {
             policy.shortenReplay();
         }
         store.upkeep().idle(isIdle);
-        store.warming(!isStarting || counts.livePages.get() <= WARMED_PAGES_MAX);
+        store.warming(!isStarting || counts.livePages.get() <= WARMED_PAGES_MAX || isReplayReadingMostPages());
         return isIdle;
+    }
+
+    /** Extrapolates from the entries that were replayed so far. */
+    private boolean isReplayReadingMostPages() {
+        final long applied = positions.applied.get();
+        final long bytesPerEntry = (positions.appliedBytes.get() - covered.logBytes) / Math.max(1, applied - covered.index);
+        final long entries = lastIndexAtStart - covered.index;
+        return touchedPages(entries, entries * bytesPerEntry) > counts.livePages.get() / 2;
     }
 
     /** A snapshot that is cheap beside the work since the last one is taken at half the replay limit. Only a heavy load uses all of it. */
