@@ -144,7 +144,7 @@ public final class ConfigKeys {
 
     /** Longest wait for the snapshot at close, ns. */
     public static final ConfigKey SNAPSHOT_CLOSE_TIMEOUT = register(
-        ConfigKey.duration("snapshot.close.timeout", "25s").between("1ms", "3600s").zeroIsOff()
+        ConfigKey.duration("snapshot.close.timeout", "55s").between("1ms", "3600s").zeroIsOff()
             .doc("How long close waits for a last snapshot, which it takes if 4m of log or pages are new. If the time runs out, the next start " +
                 "replays the log instead.")
             .cost("Keep it below the time that your service manager allows before it kills the process."));
