@@ -27,7 +27,7 @@ final class SnapshotBuild {
     /** A write that bypasses the system's cache waits for the device, so it has to be large. */
     private static final int UNCACHED_WRITE_BYTES = 4 << 20;
     /** Where page misses use the same device, they wait for such a write. */
-    private static final int SHARED_WRITE_BYTES = 512 << 10;
+    private static final int SHARED_WRITE_BYTES = 1 << 20;
 
     private final SnapshotContext context;
     private final StorageIo io;

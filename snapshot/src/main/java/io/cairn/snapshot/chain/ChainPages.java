@@ -22,23 +22,35 @@ import java.util.List;
 public final class ChainPages implements PageProvider, AutoCloseable {
     private static final int BUFFER_LENGTH = 256 << 10;
     /** The system does not read ahead for a read that bypasses its cache, so a large file is read in larger parts. */
-    private static final int UNCACHED_BUFFER_LENGTH_MAX = 4 << 20;
+    private static final int UNCACHED_BUFFER_LENGTH_MAX = 2 << 20;
     private static final int UNCACHED_READS_PER_FILE = 128;
+    private static final int UNCACHED_BUFFERS_BYTES_MAX = 128 << 20;
 
     private final Element[] elements;
+    /** The buffers of all elements. */
+    private final ByteBuffer memory;
 
     /** The pages that the top takes from the newest {@code count} elements of a chain, read past the system's page cache if that is asked for. */
     public ChainPages(final SnapshotChain chain, final int count, final boolean bypassesCache) {
         final List<ChainElement> list = chain.elements().subList(0, count);
         elements = new Element[list.size()];
+        final int totalLength = list.stream().mapToInt(element -> bufferLength(element, bypassesCache, count)).sum();
+        memory = bypassesCache ? NativeMemory.allocateForDirectIo(totalLength) : NativeMemory.allocate(totalLength);
         try {
-            for (int i = 0; i < elements.length; i++) {
-                elements[i] = new Element(list.get(i), bypassesCache);
+            for (int i = 0, offset = 0; i < elements.length; i++) {
+                final int length = bufferLength(list.get(i), bypassesCache, count);
+                elements[i] = new Element(list.get(i), memory.slice(offset, length), bypassesCache);
+                offset += length;
             }
         } catch (final RuntimeException e) {
             close();
             throw e;
         }
+    }
+
+    private static int bufferLength(final ChainElement element, final boolean bypassesCache, final int count) {
+        final long wanted = Math.min(PageFile.lengthBytes(element.header()) / UNCACHED_READS_PER_FILE, UNCACHED_BUFFERS_BYTES_MAX / count);
+        return bypassesCache ? (int)Math.max(BUFFER_LENGTH, Math.min(UNCACHED_BUFFER_LENGTH_MAX, Long.highestOneBit(wanted))) : BUFFER_LENGTH;
     }
 
     /** Adds the ids of all its pages to a set. */
@@ -68,6 +80,7 @@ public final class ChainPages implements PageProvider, AutoCloseable {
                 element.close();
             }
         }
+        NativeMemory.release(memory);
     }
 
     /** One element and its read buffer. */
@@ -83,14 +96,13 @@ public final class ChainPages implements PageProvider, AutoCloseable {
         private long position;
         private int length;
 
-        Element(final ChainElement element, final boolean bypassesCache) {
+        Element(final ChainElement element, final ByteBuffer memory, final boolean bypassesCache) {
             this.bypassesCache = bypassesCache;
             this.element = element;
             pages = new StoredPages(element, 0, element.assigned().pageCount());
             pageSize = element.header().pageSize();
             endPosition = PageFile.lengthBytes(element.header());
-            final long wantedLength = bypassesCache ? Long.highestOneBit(endPosition / UNCACHED_READS_PER_FILE) : 0;
-            memory = NativeMemory.allocate((int)Math.max(BUFFER_LENGTH, Math.min(UNCACHED_BUFFER_LENGTH_MAX, wantedLength)));
+            this.memory = memory;
             buffer = new UnsafeBuffer(memory);
             file = element.openPages();
         }
@@ -118,7 +130,6 @@ public final class ChainPages implements PageProvider, AutoCloseable {
 
         void close() {
             file.close();
-            NativeMemory.release(memory);
         }
     }
 }

@@ -87,7 +87,7 @@ public final class PageFileWriter implements AutoCloseable {
         final int uncachedLength = uncachedBytes.getAsInt();
         final boolean isUncached = uncachedLength > 0;
         if (isUncached && uncachedSlice == null) {
-            uncachedSlice = new UnsafeBuffer(NativeMemory.allocate(uncachedLength));
+            uncachedSlice = new UnsafeBuffer(NativeMemory.allocateForDirectIo(uncachedLength), 0, uncachedLength);
         }
         final UnsafeBuffer slice = isUncached ? uncachedSlice : buffers.slice();
         final int pageSize = header.pageSize();

@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import org.agrona.BitUtil;
 import org.agrona.BufferUtil;
 
 import java.lang.ref.Cleaner;
@@ -19,6 +20,8 @@ public final class NativeMemory {
     /** A shorter buffer costs less from the C heap than its system calls would. */
     private static final int MAPPED_LENGTH_MIN = 64 << 10;
     private static final int ALIGNMENT = 128;
+    /** Larger huge pages would waste too much memory on a buffer. */
+    private static final int HUGE_PAGE_BYTES_MAX = 2 << 20;
 
     private NativeMemory() {
     }
@@ -44,6 +47,27 @@ public final class NativeMemory {
                     " check ulimit -v and vm.max_map_count");
         }
         return BufferUtil.allocateDirectAligned(length, ALIGNMENT);
+    }
+
+    /**
+     * Allocates a buffer for reads and writes that bypass the system's page cache, in huge pages where the system has them. A transfer then takes
+     * one segment of a request instead of one for each page.
+     *
+     * @param length in bytes.
+     * @return a zeroed direct buffer of at least that capacity.
+     * @throws OutOfMemoryError when the process cannot have that much.
+     */
+    public static ByteBuffer allocateForDirectIo(final int length) {
+        final long hugeBytes = SystemPages.CURRENT.hugeSizeBytes();
+        if (!PosixMemory.isAvailable() || hugeBytes > HUGE_PAGE_BYTES_MAX) {
+            return allocate(length);
+        }
+        final int capacity = BitUtil.align(length, (int)hugeBytes);
+        final ByteBuffer whole = allocate(capacity + (int)hugeBytes);
+        final ByteBuffer aligned = whole.slice((int)(-BufferUtil.address(whole) & hugeBytes - 1), capacity);
+        // Small pages work too, so a refusal is not reported.
+        PosixMemory.advise(BufferUtil.address(aligned), capacity, Advice.HUGE_PAGE);
+        return aligned;
     }
 
     /**

@@ -38,6 +38,20 @@ final class NativeMemoryTest {
         assertEquals(hugeMebibytes << 20, new SystemPages(pageSize).hugeSizeBytes());
     }
 
+    @ParameterizedTest
+    @CsvSource({"4096, 2", "2097152, 2", "2097153, 4"})
+    void shouldGiveDirectIoWholeHugePagesAndReleaseThem(final int length, final int mebibytes) {
+        assumeTrue(SystemPages.CURRENT.hugeSizeBytes() == 2 << 20);
+        final ByteBuffer buffer = NativeMemory.allocateForDirectIo(length);
+        assertEquals(0, BufferUtil.address(buffer) % (2 << 20));
+        assertEquals(mebibytes << 20, buffer.capacity());
+        new UnsafeBuffer(buffer).setMemory(0, buffer.capacity(), (byte)1);
+
+        NativeMemory.release(buffer);
+
+        assertEquals(ByteBuffer.allocate(buffer.capacity()), buffer);
+    }
+
     @Test
     void shouldNotCountAsDirectMemory() {
         final BufferPoolMXBean direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
