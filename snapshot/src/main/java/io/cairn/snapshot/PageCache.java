@@ -133,9 +133,9 @@ public final class PageCache {
         return arena.memory() instanceof CachedPages pages ? pages.retiredPages() * pageSize : 0;
     }
 
-    /** @return true if dirty pages take more than a quarter of the cache. */
+    /** @return true if dirty pages take more than three eighths of the cache. */
     public boolean needsSnapshot() {
-        return dirtyBytes() > capacityBytes() / 4;
+        return dirtyBytes() > capacityBytes() / 8 * 3;
     }
 
     /** @return true if there is no {@link #dirtyRoomBytes() room} for more dirty pages. */
