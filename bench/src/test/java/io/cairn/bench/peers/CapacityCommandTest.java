@@ -56,7 +56,7 @@ final class CapacityCommandTest {
         final Map<?, ?> document = (Map<?, ?>) Json.read(Files.readString(json));
         assertEquals(List.of(), document.get("failures"));
         final Map<?, ?> figures = (Map<?, ?>) document.get("figures");
-        assertEquals(24, figures.size(), text::toString);
+        assertEquals(25, figures.size(), text::toString);
         figures.forEach((figure, values) -> {
             final Map<?, ?> byProduct = (Map<?, ?>) values;
             final boolean isCairnOnly = figure.toString().startsWith("large") || figure.toString().contains("state memory");

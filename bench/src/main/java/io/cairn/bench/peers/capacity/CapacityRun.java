@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.service.StoreWorker;
 import io.cairn.wal.io.FileTrees;
+import org.agrona.CloseHelper;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -26,22 +27,23 @@ public final class CapacityRun {
         "--add-opens=java.base/java.nio=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
     private static final long HEAP_MIB_MIN = 128;
     private static final long HEAP_MIB_PER_GIB = 56;
+    /** The mix goes on for this many times its first phase, so that it includes the compactions that it causes. */
+    private static final int SUSTAINED_FACTOR = 15;
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
     private static final double NS_PER_S = 1e9;
 
     private final CapacityPlan plan;
     private final Path place;
-    private final Path directory;
     private final Consumer<String> progress;
     private final Consumer<String> results;
     private final Map<String, Map<String, List<Double>>> figures = new LinkedHashMap<>();
     private final List<String> failures = new ArrayList<>();
+    private final Map<String, MemoryLimit> limits = new LinkedHashMap<>();
     private String product;
     private String turn;
     private int keys;
     private boolean isOrdered;
-    private MemoryLimit limit;
 
     /**
      * Nothing runs yet.
@@ -56,7 +58,6 @@ public final class CapacityRun {
         this.plan = plan;
         this.place = place;
         this.progress = progress;
-        directory = place.resolve("store");
     }
 
     /**
@@ -70,32 +71,44 @@ public final class CapacityRun {
         isOrdered = "large".equals(row);
         final boolean isLimited = isOrdered || "memory".equals(row);
         keys = isLimited ? (int) (plan.sizeBytes() / StoreWorker.ENTRY_BYTES) : plan.keys();
-        try (MemoryLimit made = isLimited && plan.memoryBytes() > 0 ? new MemoryLimit(plan.memoryBytes()) : null) {
-            limit = made;
+        final List<String> names = isOrdered ? products.stream().filter("cairn"::equals).toList() : products;
+        try {
+            if (isLimited && plan.memoryBytes() > 0) {
+                names.forEach(name -> limits.put(name, new MemoryLimit(name, plan.memoryBytes())));
+            }
+            // Stores can be open together only if each has a limit of its own.
+            final int together = "memory".equals(row) && !limits.isEmpty() ? names.size() : 1;
             for (int run = 1; run <= plan.runs(); run++) {
-                for (final String name : "large".equals(row) ? products.stream().filter("cairn"::equals).toList() : products) {
-                    product = name;
-                    turn = row + ", " + name + ", run " + run + " of " + plan.runs();
-                    takeTurn(row, run);
+                for (int i = 0; i < names.size(); i += together) {
+                    takeTurn(row, run, names.subList(i, i + together));
                 }
             }
+        } finally {
+            CloseHelper.closeAll(limits.values());
+            limits.clear();
         }
     }
 
-    private void takeTurn(final String row, final int run) throws IOException {
-        Files.createDirectories(directory);
+    private void takeTurn(final String row, final int run, final List<String> names) throws IOException {
+        product = names.get(0);
+        turn = row + ", run " + run + " of " + plan.runs();
+        Files.createDirectories(place);
         try {
             switch (row) {
                 case "open" -> open(run);
                 case "space" -> space();
-                case "memory" -> memory();
+                case "memory" -> memory(names);
                 default -> large();
             }
         } catch (final IOException ex) {
-            failures.add(product + " in the row " + row + ": " + ex.getMessage());
+            fail(product, row, ex);
         } finally {
             FileTrees.delete(place);
         }
+    }
+
+    private void fail(final String name, final String row, final IOException cause) {
+        failures.add(name + " in the row " + row + ": " + cause.getMessage());
     }
 
     /** Each run is killed at another moment, so that the runs meet different points between two snapshots. */
@@ -132,7 +145,7 @@ public final class CapacityRun {
                 note("overwrites, peak state memory, MiB", store.peakStateBytes() / MIB);
             }
             note("90 % deleted, keys and values, MiB", ask(store, "delete") / MIB);
-            progress.accept(turn + ": idle");
+            progress.accept(turn + ", " + product + ": idle");
             store.await(plan.idleNs());
             note("90 % deleted and idle, disk, MiB", store.diskBytes() / MIB);
             note("90 % deleted and idle, anonymous memory, MiB", store.memoryBytes() / MIB);
@@ -141,21 +154,57 @@ public final class CapacityRun {
         }
     }
 
-    private void memory() throws IOException {
-        try (StoreProcess store = start()) {
+    private void memory(final List<String> names) throws IOException {
+        final StoreTurns turns = new StoreTurns((name, cause) -> fail(name, "memory", cause));
+        final List<StoreProcess> stores = new ArrayList<>();
+        try {
+            for (final String name : names) {
+                product = name;
+                final StoreProcess store = start();
+                stores.add(store);
+                if (!tryPrepare(store, turns)) {
+                    store.close();
+                    FileTrees.delete(place.resolve(name));
+                }
+            }
+            final long durationNs = plan.durationNs();
+            measure(turns, "memory limit, uniform gets/s", "get uniform", durationNs / 2, durationNs);
+            measure(turns, "memory limit, Zipfian gets/s", "get zipfian", durationNs / 2, durationNs);
+            measure(turns, "memory limit, 50 % puts, uniform, operations/s", "mix uniform", durationNs / 2, durationNs);
+            measure(turns, "memory limit, the same sustained, operations/s", "mix uniform", 0, SUSTAINED_FACTOR * durationNs);
+        } finally {
+            stores.forEach(StoreProcess::close);
+        }
+    }
+
+    /** @return false if the load failed or was cut off. */
+    private boolean tryPrepare(final StoreProcess store, final StoreTurns turns) {
+        try {
             ask(store, "create");
             note("memory limit, random load, puts/s", load(store, isCairn() ? Long.MAX_VALUE : plan.loadLimitNs()));
             final long loaded = store.ask("loaded");
             note("memory limit, random load, % of the keys", 100 * loaded / keys);
-            if (loaded < keys) {
-                return;
+            if (loaded == keys) {
+                ask(store, "finish");
+                turns.add(product, store);
             }
-            ask(store, "finish");
-            final String load = " " + plan.threads() + " " + plan.durationNs();
-            note("memory limit, uniform gets/s", ask(store, "get uniform" + load));
-            note("memory limit, Zipfian gets/s", ask(store, "get zipfian" + load));
-            note("memory limit, 50 % puts, uniform, operations/s", ask(store, "mix uniform" + load));
+            return loaded == keys;
+        } catch (final IOException ex) {
+            fail(product, "memory", ex);
+            return false;
         }
+    }
+
+    private void measure(final StoreTurns turns, final String figure, final String command, final long warmUpNs, final long durationNs) {
+        progress.accept(turn + ": " + command);
+        final String workload = command + " " + plan.threads();
+        if (warmUpNs > 0) {
+            turns.measure(workload, warmUpNs);
+        }
+        turns.measure(workload, durationNs).forEach((name, rate) -> {
+            product = name;
+            note(figure, rate);
+        });
     }
 
     private void large() throws IOException {
@@ -188,11 +237,13 @@ public final class CapacityRun {
     }
 
     private long ask(final StoreProcess store, final String command) throws IOException {
-        progress.accept(turn + ": " + command.split(" ")[0]);
+        progress.accept(turn + ", " + product + ": " + command.split(" ")[0]);
         return store.ask(command);
     }
 
     private StoreProcess start() throws IOException {
+        final Path directory = Files.createDirectories(place.resolve(product));
+        final MemoryLimit limit = limits.get(product);
         final long memoryBytes = limit != null ? plan.memoryBytes() :
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
         final List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));

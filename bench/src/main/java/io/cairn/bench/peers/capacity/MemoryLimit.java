@@ -17,13 +17,13 @@ final class MemoryLimit implements AutoCloseable {
     private final Thread cleanup = new Thread(this::removeQuietly, "cgroup-cleanup");
 
     /** @throws BenchException where no such group can be made. */
-    MemoryLimit(final long bytes) {
+    MemoryLimit(final String name, final long bytes) {
         Path made = null;
         try {
             final List<String[]> lines = Files.readAllLines(Path.of("/proc/self/cgroup")).stream().map(line -> line.split(":", 3)).toList();
             final String[] version1 = lines.stream().filter(parts -> "memory".equals(parts[1])).findFirst().orElse(null);
             final Path own = version1 != null ? Path.of(ROOT + "/memory" + version1[2]) : Path.of(ROOT + lines.get(lines.size() - 1)[2]);
-            made = Files.createDirectory(own.resolve("cairn-bench-" + ProcessHandle.current().pid()));
+            made = Files.createDirectory(own.resolve("cairn-bench-" + ProcessHandle.current().pid() + "-" + name));
             Files.writeString(made.resolve(version1 != null ? "memory.limit_in_bytes" : "memory.max"), Long.toString(bytes));
         } catch (final IOException ex) {
             if (made != null) {

@@ -30,6 +30,8 @@ final class StoreProcess implements AutoCloseable {
     private final Path directory;
     private final PrintWriter commands;
     private final BufferedReader answers;
+    /** A suspended process would not notice the end of its input. */
+    private final Thread killer;
     private boolean isSampling;
     private long sampledNs;
     private long peakDiskBytes;
@@ -43,6 +45,8 @@ final class StoreProcess implements AutoCloseable {
         // glibc gives new threads new arenas and keeps what is freed in the old ones. RocksDB's block cache would take twice its size.
         builder.environment().put("MALLOC_ARENA_MAX", "1");
         process = builder.start();
+        killer = new Thread(process::destroyForcibly, "store-cleanup");
+        Runtime.getRuntime().addShutdownHook(killer);
         commands = new PrintWriter(process.getOutputStream(), true, StandardCharsets.US_ASCII);
         answers = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
@@ -78,6 +82,33 @@ final class StoreProcess implements AutoCloseable {
         }
         if (!process.isAlive()) {
             ask("wait");
+        }
+    }
+
+    /** Stops the process, and writes its dirty pages to the disk. @return the nanoseconds that the writing took. */
+    long suspend() throws IOException {
+        signal("STOP");
+        final long startNs = System.nanoTime();
+        execute("sync", "-f", directory.toString());
+        return System.nanoTime() - startNs;
+    }
+
+    void resume() throws IOException {
+        signal("CONT");
+    }
+
+    private void signal(final String name) throws IOException {
+        if (!process.isAlive()) {
+            throw new IOException("it ended with status " + process.exitValue() + " between two commands");
+        }
+        execute("sh", "-c", "kill -" + name + " " + process.pid());
+    }
+
+    private static void execute(final String... command) throws IOException {
+        final Process started = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        if (started.onExit().completeOnTimeout(null, TIMEOUT_HOURS, TimeUnit.HOURS).join() == null || started.exitValue() != 0) {
+            started.destroyForcibly();
+            throw new IOException("'" + String.join(" ", command) + "' failed");
         }
     }
 
@@ -157,6 +188,11 @@ final class StoreProcess implements AutoCloseable {
     @Override
     public void close() {
         process.destroyForcibly().onExit().join();
+        try {
+            Runtime.getRuntime().removeShutdownHook(killer);
+        } catch (final IllegalStateException ignore) {
+            // The JVM is shutting down already.
+        }
     }
 
     private record DeletedFile(String name, long bytes) {

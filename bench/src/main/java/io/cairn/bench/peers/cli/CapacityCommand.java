@@ -93,7 +93,8 @@ final class CapacityCommand implements Callable<Integer> {
     private int threads;
 
     @Option(names = "--duration", paramLabel = "TIME", defaultValue = "6s", converter = Converters.DurationNs.class,
-        description = "memory: time of each recorded phase, after half as long a warm-up (default: ${DEFAULT-VALUE}).")
+        description = "memory: time of each recorded phase, after half as long a warm-up; the mix is then sustained for 15 times as long "
+            + "(default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
     @Option(names = "--load-limit", paramLabel = "TIME", defaultValue = "30min", converter = Converters.DurationNs.class,

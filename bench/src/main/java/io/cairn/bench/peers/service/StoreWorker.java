@@ -180,10 +180,11 @@ public final class StoreWorker {
         return bytes;
     }
 
-    /** Words: get or mix, the distribution, the threads, the time in nanoseconds. Half as long again warms the caches first. */
+    /** Words: get or mix, the distribution, the threads, the time in nanoseconds, and that of the warm-up, by default half as long. */
     private long measure(final String[] words) throws InterruptedException {
         final long durationNs = Long.parseLong(words[3]);
-        final ServiceLoad load = new ServiceLoad(store, keys, KeyChooser.Distribution.parse(words[1]), ++seed, durationNs / 2, durationNs);
+        final long warmUpNs = words.length > 4 ? Long.parseLong(words[4]) : durationNs / 2;
+        final ServiceLoad load = new ServiceLoad(store, keys, KeyChooser.Distribution.parse(words[1]), ++seed, warmUpNs, durationNs);
         // Only the share of puts is taken from the workload: the store is open without fsync.
         final List<Result> results = load.run("get".equals(words[0]) ? Workload.GET : Workload.MIX_FSYNC, Integer.parseInt(words[2]), false);
         return Math.round(results.stream().mapToDouble(Result::achievedRate).sum());
