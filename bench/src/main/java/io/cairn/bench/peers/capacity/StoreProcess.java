@@ -157,12 +157,13 @@ final class StoreProcess implements AutoCloseable {
         }
     }
 
-    /** Includes files that are deleted but still open. */
+    /** Includes files that are deleted but still open. They are counted first, or a file that is deleted meanwhile would count twice. */
     long diskBytes() throws IOException {
-        long bytes = Footprint.diskBytes(directory);
+        long bytes;
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
-            bytes += descriptors.map(this::deletedFile).distinct().mapToLong(DeletedFile::bytes).sum();
+            bytes = descriptors.map(this::deletedFile).distinct().mapToLong(DeletedFile::bytes).sum();
         }
+        bytes += Footprint.diskBytes(directory);
         peakDiskBytes = Math.max(peakDiskBytes, bytes);
         return bytes;
     }
