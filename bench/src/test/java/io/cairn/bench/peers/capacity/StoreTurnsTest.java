@@ -39,6 +39,7 @@ final class StoreTurnsTest {
                 final Map<String, Double> rates = turns.measure("mix uniform 2", DURATION_NS);
 
                 assertTrue(rates.get("cairn") > 0 && rates.get("rocksdb") > 0, rates::toString);
+                // A signal arrives asynchronously. The test's timeout bounds the wait.
                 while (stoppedChildren() < 2) {
                     Thread.sleep(1);
                 }
