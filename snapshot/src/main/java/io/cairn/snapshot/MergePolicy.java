@@ -9,11 +9,18 @@ import java.util.List;
  * or the log write causes at most one more, whatever the size of the state. A long chain without dead pages, which a bulk load leaves, is shortened
  * by merging only its newest increments.
  *
+ * <p>Under random writes beyond the cache, increments are many times as large as their log. The fallback then keeps the log instead of its
+ * increments, and the newest chain may use the space that this saves, so the state is rewritten about half as often.
+ *
  * <p>Chains are given with their top first. Owner: the Snapshotter.
  */
 final class MergePolicy {
     /** An increment is written as a full snapshot instead if a rewrite is due anyway and would write at most this many times as much. */
     private static final int FULL_FACTOR_MAX = 4;
+    /** The log replaces the increments of the fallback only if they are this many times as large. */
+    private static final int INCREMENT_BYTES_PER_LOG_BYTE_MIN = 4;
+    /** With the fallback, the chain, the result of its merge and the increments beside it, this makes six times the state. */
+    private static final double WASTE_PER_LIVE_BYTE_MAX = 2.5;
 
     private final SnapshotContext context;
     private final SnapshotCatalog catalog;
@@ -31,7 +38,7 @@ final class MergePolicy {
             return 0;
         }
         if (isWasteful(storedBytes(chain), top.liveBytes(), top.index())) {
-            return chain.size();
+            return canPostponeMerge(chain) ? 0 : chain.size();
         }
         if (top.liveBytes() <= context.smallStateBytes()) {
             return increments >= context.mergeChainLength() ? chain.size() : 0;
@@ -75,8 +82,7 @@ final class MergePolicy {
     /** Whether an idle node should rewrite the state. Counts the fallback too, which a second rewrite replaces. */
     boolean isWorthCompacting(final List<SnapshotManifest> chain) {
         final SnapshotManifest top = chain.get(0);
-        final SnapshotManifest fallback = context.fallback() ? catalog.fallback() : null;
-        final long usedBytes = storedBytes(chain) + (fallback == null ? 0 : storedBytes(catalog.chain(fallback))) + logBytes(top.index());
+        final long usedBytes = storedBytes(chain) + fallbackBytes() + logBytes(top.index());
         final long neededBytes = (context.fallback() ? 2 : 1) * top.liveBytes();
         return usedBytes - neededBytes >= Math.max(top.liveBytes(), context.smallStateBytes() / 4);
     }
@@ -88,6 +94,30 @@ final class MergePolicy {
         }
         final SnapshotManifest fallback = catalog.fallback();
         return !context.fallback() || fallback != null && catalog.bottom(fallback).index() >= index ? 0 : 1;
+    }
+
+    /** Whether a chain, once it is merged, should serve as the fallback with only its full snapshot and the log. */
+    boolean prefersLogToIncrements(final List<SnapshotManifest> chain) {
+        final SnapshotManifest top = chain.get(0);
+        final SnapshotManifest bottom = chain.get(chain.size() - 1);
+        return context.fallback() && context.retain() <= 2 && top.liveBytes() > context.cacheBytes() &&
+            SnapshotMerger.canRunBesideSnapshots(top.formatVersion()) && context.logStart().getAsLong() <= bottom.index() + 1 &&
+            storedBytes(chain) - storedBytes(bottom) >= INCREMENT_BYTES_PER_LOG_BYTE_MIN * (logBytes(top.index()) - logBytes(bottom.index()));
+    }
+
+    /** The merge must begin before the chain is so long that the next snapshot has to be a full one. */
+    private boolean canPostponeMerge(final List<SnapshotManifest> chain) {
+        if (chain.size() >= context.chainMax() || !prefersLogToIncrements(chain)) {
+            return false;
+        }
+        final SnapshotManifest top = chain.get(0);
+        final long wastedBytes = storedBytes(chain) - top.liveBytes() + Math.max(0, fallbackBytes() - top.liveBytes()) + logBytes(top.index());
+        return wastedBytes < WASTE_PER_LIVE_BYTE_MAX * top.liveBytes();
+    }
+
+    private long fallbackBytes() {
+        final SnapshotManifest fallback = context.fallback() ? catalog.fallback() : null;
+        return fallback == null ? 0 : storedBytes(catalog.chain(fallback));
     }
 
     private boolean isWasteful(final long storedBytes, final long liveBytes, final long index) {

@@ -18,6 +18,9 @@ final class SnapshotCatalog {
     /** Longer chains than this are not written and not followed. */
     static final int CHAIN_LENGTH_MAX = 1_000;
     private final TreeMap<String, Entry> entries = new TreeMap<>();
+    /** Increments that are neither retained nor a fallback, as long as the snapshot exists into which they were merged. */
+    private final Set<String> superseded = new HashSet<>();
+    private String supersededBy;
     private long changes;
 
     /** Grows whenever a snapshot is added or removed. */
@@ -33,6 +36,18 @@ final class SnapshotCatalog {
     void remove(final String name) {
         changes++;
         entries.remove(name);
+        superseded.remove(name);
+        if (name.equals(supersededBy)) {
+            superseded.clear();
+        }
+    }
+
+    /** Gives up the increments of a merged chain, so that its full snapshot becomes the fallback. The log must reach back to that one. */
+    void supersede(final List<SnapshotManifest> chain, final SnapshotManifest merged) {
+        changes++;
+        superseded.clear();
+        chain.stream().filter(SnapshotManifest::isIncremental).forEach(increment -> superseded.add(increment.name()));
+        supersededBy = merged.name();
     }
 
     SnapshotManifest get(final String name) {
@@ -108,7 +123,7 @@ final class SnapshotCatalog {
         for (final String name : entries.descendingKeySet()) {
             final SnapshotManifest candidate = entries.get(name).manifest;
             final List<SnapshotManifest> other = chain(candidate);
-            if (chain != null && other != null && areDisjoint(chain, other)) {
+            if (chain != null && other != null && !superseded.contains(name) && areDisjoint(chain, other)) {
                 return candidate;
             }
         }
@@ -159,7 +174,7 @@ final class SnapshotCatalog {
         int count = fallback != null && !fallback.isIncremental() && fallback.index() == newest().index() ? 1 : 0;
         for (final String name : entries.descendingKeySet()) {
             final SnapshotManifest manifest = entries.get(name).manifest;
-            if (count < retain && manifest.index() != lastIndex) {
+            if (count < retain && manifest.index() != lastIndex && !superseded.contains(name)) {
                 lastIndex = manifest.index();
                 count++;
                 keep(manifest, kept);

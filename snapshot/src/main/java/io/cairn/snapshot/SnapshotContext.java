@@ -40,6 +40,7 @@ public final class SnapshotContext {
     private boolean fallback = true;
     private long smallStateBytes = 64L << 20;
     private LongUnaryOperator releasableLogBytes = index -> 0;
+    private LongSupplier logStart = () -> Long.MAX_VALUE;
     private boolean isHurried;
     private long preloadBytes = 16L << 20;
     private long memoryBytes = Long.MAX_VALUE;
@@ -529,6 +530,14 @@ public final class SnapshotContext {
     public SnapshotContext smallStateBytes(final long value) {
         smallStateBytes = value;
         return this;
+    }
+
+    LongSupplier logStart() {
+        return logStart;
+    }
+
+    void logStart(final LongSupplier value) {
+        logStart = value;
     }
 
     /** Whether the rate limit is lifted. */

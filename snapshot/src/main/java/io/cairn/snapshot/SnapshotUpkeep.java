@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * Background work on published snapshots: removes what retention gave up, one at a time, and merges the newest chain when {@link MergePolicy} says
@@ -141,6 +142,15 @@ public final class SnapshotUpkeep {
      */
     public void hurry(final boolean value) {
         context.hurry(value);
+    }
+
+    /**
+     * Lets the fallback of a state that exceeds its cache keep the log instead of its increments. By default it never does.
+     *
+     * @param value gives the first index from which the log can be replayed, counting releases that are under way.
+     */
+    public void logStart(final LongSupplier value) {
+        context.logStart(value);
     }
 
     /**
@@ -329,6 +339,7 @@ public final class SnapshotUpkeep {
             writtenBytes += merger.bytesWritten() - before;
             if (merged != null) {
                 endMerge();
+                supersedeIncrements(top, merged);
                 shelf.add(merged);
                 if (shelf.lineage() != null) {
                     shelf.descend(shelf.lineage().name().equals(top.name()) ? merged : shelf.lineage());
@@ -339,6 +350,17 @@ public final class SnapshotUpkeep {
             mergeFailed(top, e);
         }
         return 1;
+    }
+
+    /**
+     * Comes before the merged snapshot can release any log. Crash: increments are removed newest first, so whichever is left becomes the fallback,
+     * and the log reaches back beyond it.
+     */
+    private void supersedeIncrements(final SnapshotManifest top, final SnapshotManifest merged) {
+        final List<SnapshotManifest> chain = shelf.catalog.chain(top);
+        if (chain != null && !merged.isIncremental() && !isIdle && policy.prefersLogToIncrements(chain)) {
+            shelf.catalog.supersede(chain, merged);
+        }
     }
 
     private void mergeFailed(final SnapshotManifest top, final RuntimeException e) {

@@ -37,6 +37,7 @@ final class Scrubber {
     private Phase phase = Phase.RESTING;
     private long nextRunNs;
     private long lastIndex;
+    private long intactFromIndex;
     private boolean damaged;
 
     /**
@@ -106,6 +107,7 @@ final class Scrubber {
         } catch (final WalException damage) {
             statistics.onDamage(damage);
             damaged = true;
+            intactFromIndex = lastIndex + 1;
             endLog();
         }
         return 1;
@@ -164,6 +166,11 @@ final class Scrubber {
         cursor.release();
         names.clear();
         phase = Phase.RESTING;
+    }
+
+    /** @return an index from which no damage to the log is known. */
+    long intactFromIndex() {
+        return intactFromIndex;
     }
 
     /** @return true once after damage was found. */

@@ -164,6 +164,7 @@ public final class SnapshotterAgent implements Agent {
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
         relief = new FullDiskCompaction(log, store, policy, syncerRequests, logNeededFrom);
         release = new LogRelease(configuration, log, store, syncerRequests, logNeededFrom);
+        store.upkeep().logStart(this::logStart);
         cache = new CacheUpkeep(storage, policy, positions, syncer, applier, statistics);
         compaction = new Compaction(storage, policy, release);
         pace = transfers == null || !settings.backgroundThreads() || transferBytesPerSecond == 0 ? null :
@@ -311,6 +312,12 @@ public final class SnapshotterAgent implements Agent {
         if (isClosing) {
             store.upkeep().onClosing();
         }
+    }
+
+    /** The log is about to go if a received snapshot is ahead of the state, or its disk is full. */
+    private long logStart() {
+        return store.newestIndex() > positions.applied.get() || log.allocator().isOutOfSpace() ? Long.MAX_VALUE :
+            Math.max(scrubber.intactFromIndex(), Math.max(log.firstIndex(), syncerRequests.releaseBelow()));
     }
 
     private int rebuild(final long nowNs) {

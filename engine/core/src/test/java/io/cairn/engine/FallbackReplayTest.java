@@ -1,0 +1,70 @@
+package io.cairn.engine;
+
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.io.SimulatedStorageIo;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** A state beyond its cache recovers from an older full snapshot and the log, after the increments between them were removed. */
+@Tag("full")
+final class FallbackReplayTest {
+    private static final int KEYS = 1000;
+
+    private final SimulatedStorageIo disk = new SimulatedStorageIo(1);
+    private final HandDrivenCluster cluster = new HandDrivenCluster(Path.of("/data"), 1, 2)
+        .set("log.trailing.entries", "0").set("state.cache.size", "128k");
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final byte[] value = new byte[300];
+
+    @AfterEach
+    void close() {
+        cluster.close();
+        disk.close();
+    }
+
+    @Test
+    void shouldLoseNothingWhenTheNewestFullSnapshotIsDamaged() {
+        cluster.disk(0, disk);
+        cluster.launch(0);
+        for (int key = 0; key < KEYS; key++) {
+            put(key);
+        }
+        random.ints(500, 0, KEYS).forEach(this::put);
+        cluster.driveFor(500);
+        assertTrue(cluster.member(0).firstIndex() > 1);
+        final long applied = cluster.member(0).appliedIndex();
+        final long digest = EngineAccess.digest(cluster.member(0));
+        cluster.stop(0);
+
+        final Path dir = disk.files().stream().filter(file -> file.endsWith("pages.dat")).findAny().orElseThrow().getParent().getParent();
+        final SnapshotVerifier verifier = new SnapshotVerifier(disk);
+        final List<SnapshotManifest> all = verifier.names(dir).stream().map(name -> verifier.manifest(dir, name)).toList();
+        final SnapshotManifest merged =
+            all.stream().filter(each -> !each.isIncremental()).max(Comparator.comparing(SnapshotManifest::name)).orElseThrow();
+        final SnapshotManifest fallback = all.get(all.indexOf(merged) - 1);
+        assertTrue(!fallback.isIncremental() && fallback.index() < merged.index(), all::toString);
+        disk.damage(dir.resolve(merged.name()).resolve("pages.idx"), 10, (byte)99);
+
+        cluster.launch(0);
+
+        assertFalse(disk.exists(dir.resolve(merged.name())));
+        cluster.driveUntil("the log is replayed", () -> cluster.member(0).appliedIndex() >= applied);
+        assertEquals(digest, EngineAccess.digest(cluster.member(0)));
+    }
+
+    private void put(final int key) {
+        random.nextBytes(value);
+        cluster.put(ReleaseFixture.bytes("key/" + key), value);
+    }
+}
