@@ -586,6 +586,15 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
+     * Whether the system's page cache is too small for the state. Any thread.
+     *
+     * @return true if the live pages exceed {@link SnapshotContext#memory the memory}.
+     */
+    public boolean exceedsMemory() {
+        return liveBytes() > context.memoryBytes();
+    }
+
+    /**
      * Bytes of all snapshots. Any thread.
      *
      * @return a sum.

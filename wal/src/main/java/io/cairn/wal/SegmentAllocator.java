@@ -53,6 +53,7 @@ public final class SegmentAllocator implements Agent {
     private int fullCycles;
     private int pinnedCycles;
     private boolean closed;
+    private volatile boolean isSparingMemory;
     private volatile boolean isTrimming;
     private volatile boolean isTrimmed;
     private volatile boolean exhausted;
@@ -135,6 +136,16 @@ public final class SegmentAllocator implements Agent {
             isTrimmed = false;
             alarm.ring();
         }
+    }
+
+    /**
+     * Where memory is short, the system writes the zeros of a prepared segment to the disk, evicts them and has to read them again. A log whose
+     * commits wait for no fsync then takes new files, which read as zeros without that. It still recycles when the disk is full. Any thread.
+     *
+     * @param value counts until it is set again.
+     */
+    public void spareMemory(final boolean value) {
+        isSparingMemory = value;
     }
 
     /**
@@ -230,7 +241,7 @@ public final class SegmentAllocator implements Agent {
 
     /** A segment beside those that wait to be begun, for one that was lost; null where the disk has no room. Syncer, while the Sequencer goes on. */
     synchronized Segment prepareApart() {
-        return closed || health.isFailed() ? null : factory.create();
+        return closed || health.isFailed() ? null : factory.create(true);
     }
 
     /** The next prepared segment, null if there is none. Sequencer, or the Syncer while the Sequencer rests. */
@@ -322,14 +333,18 @@ public final class SegmentAllocator implements Agent {
     private int prepareOne() {
         eviction.evictOld();
         pace.beginSegment();
+        final boolean isUntouched = isSparingMemory && factory.canCreateUntouched();
+        final Segment created = isUntouched && !diskFull ? factory.create(false) : null;
         final Segment segment;
-        if (!pool.isEmpty()) {
+        if (created != null) {
+            segment = created;
+        } else if (!pool.isEmpty()) {
             final Segment old = pool.poll();
             segment = factory.recycle(old.file(), old.region(), old.path(), old.isCold() || old.isAnyUnreadable());
         } else if (!leftovers.isEmpty()) {
             segment = factory.reopen(leftovers.poll());
         } else if (!diskFull || hasRoomAgain()) {
-            segment = factory.create();
+            segment = factory.create(!isUntouched);
         } else {
             segment = null;
         }

@@ -71,7 +71,13 @@ final class SegmentFactory {
         return suitsLargeFolios;
     }
 
-    Segment create() {
+    /** Whether a new segment can do without any of its pages until the appender is near. */
+    boolean canCreateUntouched() {
+        return preTouch.isEnabled() && context.acknowledgesUnforced();
+    }
+
+    /** @param isTouched false to leave its pages to {@link PreTouch}; only if {@link #canCreateUntouched}. */
+    Segment create(final boolean isTouched) {
         final long id = metadata.takeSegmentId();
         final Path temporary = dir.resolve(SegmentNames.temporary(id));
         StorageFile file = null;
@@ -81,7 +87,7 @@ final class SegmentFactory {
             file.allocate(context.segmentBytes());
             region = file.map(0, context.segmentBytes(), true);
             region.advise(Advice.RANDOM);
-            if (!preTouch.isEnabled() || !context.acknowledgesUnforced()) {
+            if (!canCreateUntouched()) {
                 // Written blocks make each fsync cheaper. Where no commit waits for one, that is not worth writing the segment twice.
                 dirty(file, region);
             }
@@ -89,7 +95,7 @@ final class SegmentFactory {
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
             region.advise(Advice.DONT_NEED);
             file.force();
-            if (preTouch.isEnabled() && !isKeptClean) {
+            if (isTouched && preTouch.isEnabled() && !isKeptClean) {
                 dirty(file, region);
             }
             return publish(segment) ? segment : null;

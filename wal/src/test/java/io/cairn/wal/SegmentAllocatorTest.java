@@ -18,6 +18,28 @@ final class SegmentAllocatorTest {
     private long nowMs;
     private int unforcedMax;
 
+    @ParameterizedTest
+    @CsvSource({"1000, true, false", "5, true, true", "1000, false, true"})
+    void shouldRecycleUnderShortMemoryOnlyForAFullDiskOrDurableCommits(final int diskSegments, final boolean isUnforced, final boolean recycles) {
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1).capacityBytes((long)diskSegments * SEGMENT_BYTES)) {
+            final LogFixture fixture = new LogFixture(Path.of("/log"), disk);
+            try (WriteAheadLog log = new WriteAheadLog(
+                fixture.context().segmentBytes(SEGMENT_BYTES).recycledMax(8).preparingGently(false).acknowledgesUnforced(isUnforced).conclude())) {
+                fixture.log = log;
+                log.allocator().spareMemory(true);
+                for (int index = 1; index < ENTRIES; index += GROUP) {
+                    fixture.appendAll(index, index + GROUP - 1, 1);
+                    log.force();
+                    log.releasePrefix(index);
+                    log.allocator().doWork();
+                }
+
+                assertEquals(recycles, disk.files().stream().filter(file -> disk.sizeOf(file) == SEGMENT_BYTES).count() < 5, disk.files()::toString);
+                assertSurvivesPowerLoss(disk, fixture);
+            }
+        }
+    }
+
     /** Recycled segments show it: their zeros differ from what the disk has. */
     @ParameterizedTest
     @CsvSource({"1000, false, true", "1, false, true", "1000, true, false"})
@@ -36,13 +58,17 @@ final class SegmentAllocatorTest {
                     log.allocator().doWork();
                 }
                 assertEquals(isSliced, unforcedMax * SECTOR_BYTES < SEGMENT_BYTES / 2, unforcedMax + " sectors waited at once");
-                try (SimulatedStorageIo after = disk.afterPowerLoss(2)) {
-                    final LogFixture again = new LogFixture(fixture.dir, after);
-                    try (WriteAheadLog recovered = new WriteAheadLog(again.context().segmentBytes(SEGMENT_BYTES).conclude())) {
-                        again.log = recovered;
-                        again.checkAll(recovered.firstIndex(), ENTRIES, 1);
-                    }
-                }
+                assertSurvivesPowerLoss(disk, fixture);
+            }
+        }
+    }
+
+    private static void assertSurvivesPowerLoss(final SimulatedStorageIo disk, final LogFixture fixture) {
+        try (SimulatedStorageIo after = disk.afterPowerLoss(2)) {
+            final LogFixture again = new LogFixture(fixture.dir, after);
+            try (WriteAheadLog recovered = new WriteAheadLog(again.context().segmentBytes(SEGMENT_BYTES).conclude())) {
+                again.log = recovered;
+                again.checkAll(recovered.firstIndex(), ENTRIES, 1);
             }
         }
     }

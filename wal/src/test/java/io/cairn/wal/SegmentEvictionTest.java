@@ -81,6 +81,17 @@ final class SegmentEvictionTest {
         assertFalse(isCached(segments.get(1).path()));
     }
 
+    @Test
+    void shouldLeavePreparedSegmentsOutOfTheCacheWhereMemoryIsShort() throws IOException {
+        appendUntil(2);
+        assertTrue(isCached(segments.get(1).path()));
+
+        log.allocator().spareMemory(true);
+        appendUntil(4);
+
+        assertFalse(isCached(segments.get(3).path()));
+    }
+
     private void appendUntil(final int segmentCount) {
         while (segments.size() < segmentCount) {
             final long index = fixture.append(RecordDescriptor.COMMAND, log.lastIndex() + 1, 1, PAYLOAD_BYTES);

@@ -342,6 +342,7 @@ public final class SnapshotterAgent implements Agent {
         policy.newest(store.newestIndex());
         final boolean isIdle = schedule.tick(nowNs);
         log.allocator().trim(isIdle || compaction.isReleasing());
+        log.allocator().spareMemory(store.exceedsMemory());
         if (!waiting.isEmpty()) {
             if (applied == store.newestIndex()) {
                 answerWithNewest();
