@@ -28,7 +28,7 @@ public final class CapacityRun {
     private static final long HEAP_MIB_MIN = 128;
     private static final long HEAP_MIB_PER_GIB = 56;
     /** The mix goes on for this many times its first phase, so that it includes the compactions that it causes. */
-    private static final int SUSTAINED_FACTOR = 15;
+    private static final int SUSTAINED_FACTOR = 40;
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
     private static final double NS_PER_S = 1e9;
