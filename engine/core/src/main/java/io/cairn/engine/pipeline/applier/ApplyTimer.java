@@ -5,16 +5,19 @@ import org.agrona.concurrent.NanoClock;
 
 /**
  * Measures the time that applying takes, for the counters and the replay estimate. Reading the clock twice costs as much as a small command, so only
- * some small batches are timed, and the entries of the others count with their average. Owner: the Applier.
+ * some small batches are timed, and the entries of the others count as those of the last such sample. An average over a longer time
+ * would outlive a change of the workload, such as from a bulk load to single puts. Owner: the Applier.
  */
 final class ApplyTimer {
+    /** A longer sample may be a pause of the process. It stands for no other batch: the next one is timed too. */
+    private static final long SAMPLE_MAX_NS = 10_000_000;
+
     private final NanoClock clock;
     private final PipelineCounts counts;
     private boolean isTimed;
     private long startNs;
     private long batchCount;
-    private long smallTimedNs;
-    private long smallTimedEntries;
+    private long sampleNsPerEntry;
 
     ApplyTimer(final NanoClock clock, final PipelineCounts counts) {
         this.clock = clock;
@@ -32,10 +35,10 @@ final class ApplyTimer {
         }
         final long measuredNs = isTimed ? clock.nanoTime() - startNs : 0;
         if (isTimed && entries < PipelineCounts.APPLY_SAMPLE) {
-            smallTimedNs += measuredNs;
-            smallTimedEntries += entries;
+            sampleNsPerEntry = measuredNs / entries;
+            batchCount = measuredNs > SAMPLE_MAX_NS ? 0 : batchCount;
         }
-        add(isTimed ? measuredNs : smallTimedEntries > 0 ? smallTimedNs * entries / smallTimedEntries : 0);
+        add(isTimed ? measuredNs : sampleNsPerEntry * entries);
     }
 
     /** Counts work that was timed on its own. */
