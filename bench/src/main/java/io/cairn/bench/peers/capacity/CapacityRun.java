@@ -27,6 +27,8 @@ public final class CapacityRun {
         "--add-opens=java.base/java.nio=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
     private static final long HEAP_MIB_MIN = 128;
     private static final long HEAP_MIB_PER_GIB = 56;
+    /** By default long enough for random reads to fill the caches, and for the JIT compiler. */
+    private static final int WARM_UP_FACTOR = 2;
     /** The mix goes on for this many times its first phase, so that it includes the compactions that it causes. */
     private static final int SUSTAINED_FACTOR = 40;
     private static final double MIB = 1 << 20;
@@ -168,9 +170,9 @@ public final class CapacityRun {
                 }
             }
             final long durationNs = plan.durationNs();
-            measure(turns, "memory limit, uniform gets/s", "get uniform", durationNs / 2, durationNs);
-            measure(turns, "memory limit, Zipfian gets/s", "get zipfian", durationNs / 2, durationNs);
-            measure(turns, "memory limit, 50 % puts, uniform, operations/s", "mix uniform", durationNs / 2, durationNs);
+            measure(turns, "memory limit, uniform gets/s", "get uniform", WARM_UP_FACTOR * durationNs, durationNs);
+            measure(turns, "memory limit, Zipfian gets/s", "get zipfian", WARM_UP_FACTOR * durationNs, durationNs);
+            measure(turns, "memory limit, 50 % puts, uniform, operations/s", "mix uniform", WARM_UP_FACTOR * durationNs, durationNs);
             measure(turns, "memory limit, the same sustained, operations/s", "mix uniform", 0, SUSTAINED_FACTOR * durationNs);
         } finally {
             stores.forEach(StoreProcess::close);

@@ -93,7 +93,7 @@ final class CapacityCommand implements Callable<Integer> {
     private int threads;
 
     @Option(names = "--duration", paramLabel = "TIME", defaultValue = "6s", converter = Converters.DurationNs.class,
-        description = "memory: time of each recorded phase, after half as long a warm-up; the mix is then sustained for 40 times as long "
+        description = "memory: time of each recorded phase, after twice as long a warm-up; the mix is then sustained for 40 times as long "
             + "(default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
