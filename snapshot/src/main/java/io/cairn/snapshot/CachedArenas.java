@@ -121,7 +121,8 @@ final class CachedArenas {
         isWarming = value;
     }
 
-    int doWork(final long nowNs) {
+    /** @param isWriting whether a snapshot has work to do now. Warming would take most of the thread and the disk from it. */
+    int doWork(final long nowNs, final boolean isWriting) {
         followMerges();
         final boolean isForgetting = Math.abs(nowNs - forgottenNs) >= FORGET_INTERVAL_NS;
         forgottenNs = isForgetting ? nowNs : forgottenNs;
@@ -135,7 +136,7 @@ final class CachedArenas {
             if (isForgetting && arena.pages.locations().usesOtherThan(arena.chain)) {
                 arena.pages.forgetUnneeded();
             }
-            work += (isWarming ? warm(arena) : 0) + arena.pages.pool().doWork(nowNs);
+            work += (isWarming && !isWriting ? warm(arena) : 0) + arena.pages.pool().doWork(nowNs);
         }
         return work;
     }

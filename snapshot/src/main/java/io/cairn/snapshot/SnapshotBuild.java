@@ -2,6 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.Publication;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.snapshot.format.MachineFileWriter;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageFileWriter;
@@ -62,11 +63,17 @@ final class SnapshotBuild {
     }
 
     /** Makes the directory and begins the page files. */
-    void open() {
+    void open(final SparePageFiles spares) {
+        spares.makeRoom(expectedBytes(manifest.pages) + context.spaceReserveBytes());
         checkSpace(context, expectedBytes(manifest.pages));
         publication.open();
         final PageHeader header = manifest.header();
         final Path dir = publication.directory();
+        if (header.isDense()) {
+            spares.provide(dir.resolve(PageFile.FILE_NAME), PageFile.lengthBytes(header));
+        } else {
+            spares.release();
+        }
         pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes, this::uncachedBytes);
         pages.begin();
         machine = new MachineSink(context, dir, new MachineFileWriter(io, dir, header, buffers, context.syncIntervalBytes()));

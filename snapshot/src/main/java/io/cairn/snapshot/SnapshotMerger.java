@@ -3,6 +3,7 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.SnapshotManifest.PageImage;
 import io.cairn.snapshot.chain.ChainPages;
 import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.snapshot.format.SnapshotLayout;
@@ -36,6 +37,7 @@ final class SnapshotMerger {
     SnapshotMerger(
         final SnapshotContext context,
         final SnapshotBuffers buffers,
+        final SparePageFiles spares,
         final List<SnapshotManifest> manifests,
         final int count,
         final long createdMs) {
@@ -54,7 +56,7 @@ final class SnapshotMerger {
             opened.addTo(buffers.stored());
             final SnapshotManifest base = count < manifests.size() ? manifests.get(count) : null;
             started = new SnapshotBuild(context, buffers, manifest(top, base, buffers.stored().cardinality(), createdMs));
-            started.open();
+            started.open(spares);
         } catch (final RuntimeException e) {
             if (started != null) {
                 started.discard();

@@ -2,6 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.wal.io.StorageIo;
 
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.List;
 final class SnapshotShelf {
     final SnapshotCatalog catalog = new SnapshotCatalog();
     final SnapshotDirectory directory;
+    final SparePageFiles spares;
     final List<String> damaged = new ArrayList<>();
     /** Names of snapshots that somebody reads, once for each reader: retention leaves them alone. */
     final List<String> leased = new ArrayList<>();
@@ -31,7 +33,8 @@ final class SnapshotShelf {
     private volatile String lastError;
 
     SnapshotShelf(final StorageIo io, final SnapshotContext context) {
-        directory = new SnapshotDirectory(io, context.removal() == null ? io::delete : context.removal()::delete, context.dir());
+        spares = new SparePageFiles(io, context.removal() == null ? io::delete : context.removal()::delete, context.dir(), this::error);
+        directory = new SnapshotDirectory(io, spares::retire, context.dir());
         trailingEntries = context.trailingEntries();
         keepsFallback = context.fallback();
     }

@@ -4,6 +4,7 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.ManifestText.ManifestException;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.wal.io.IoBudget;
@@ -53,7 +54,9 @@ public final class SnapshotStore implements AutoCloseable {
         io.createDirectories(context.dir());
         final List<String> names = io.list(context.dir());
         for (final String name : names) {
-            if (SnapshotNames.isSnapshot(name, SnapshotNames.TMP) || SnapshotNames.isSnapshot(name, SnapshotNames.DELETING)) {
+            if (SparePageFiles.DIRECTORY.equals(name)) {
+                shelf.spares.deleteLeftovers();
+            } else if (SnapshotNames.isSnapshot(name, SnapshotNames.TMP) || SnapshotNames.isSnapshot(name, SnapshotNames.DELETING)) {
                 shelf.error(shelf.directory.removeOrphan(name));
             } else if (SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED)) {
                 shelf.damaged.add(name);
@@ -254,7 +257,8 @@ public final class SnapshotStore implements AutoCloseable {
             upkeep.onSnapshotBegun(base != null && isInUse);
             cached.onBegun(request.tables.arena());
             request.createdMs = shelf.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
-            writer = new SnapshotWriter(context, buffers(), request, base, writerListener(request.index, request.tables.arena(), isInUse));
+            final SnapshotWriter.Listener listener = writerListener(request.index, request.tables.arena(), isInUse);
+            writer = new SnapshotWriter(context, buffers(), request, base, shelf.spares, listener);
             return writer;
         } catch (final RuntimeException e) {
             request.pin.release();
@@ -352,6 +356,8 @@ public final class SnapshotStore implements AutoCloseable {
         if (shelf.directory.isInUse(manifest.name())) {
             throw new SnapshotException("there is something named " + manifest.name() + " in " + context.dir() + " already: move it away");
         }
+        shelf.spares.makeRoom(manifest.lengthBytes() + context.spaceReserveBytes());
+        shelf.spares.release();
         final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, installPace, this::onInstalled);
         installer = begun;
         begun.open();
@@ -467,7 +473,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return 0 when there is nothing to do now.
      */
     public int doWork(final long nowNs) {
-        final int cacheWork = cached.doWork(nowNs);
+        final int cacheWork = cached.doWork(nowNs, writer != null && !writer.waitsForRate(nowNs));
         // Beside a snapshot, only a merge may claim its turn.
         return writer == null ? cacheWork + upkeep.doWork(nowNs) : upkeep.doWorkBesideSnapshot(nowNs);
     }
@@ -649,6 +655,7 @@ public final class SnapshotStore implements AutoCloseable {
             installer.cancel();
         }
         upkeep.cancelMerge();
+        shelf.spares.release();
         if (buffers != null) {
             buffers.close();
             buffers = null;

@@ -54,6 +54,7 @@ public final class SnapshotUpkeep {
 
     /** One slice while no snapshot is written; 0 when there is nothing to do now. */
     int doWork(final long nowNs) {
+        tickSpares(nowNs);
         if (damage != null) {
             setAsideDamaged();
             return 1;
@@ -75,7 +76,12 @@ public final class SnapshotUpkeep {
 
     /** One slice while a snapshot is written. The snapshot's rate paces the merge. */
     int doWorkBesideSnapshot(final long nowNs) {
+        tickSpares(nowNs);
         return merger != null && isMergeLate() ? mergeSlice(nowNs) : 0;
+    }
+
+    private void tickSpares(final long nowNs) {
+        shelf.spares.tick(nowNs, context.isHurried() && compactionIndex == 0 && !isClosing);
     }
 
     private boolean isMergeLate() {
@@ -172,6 +178,7 @@ public final class SnapshotUpkeep {
      */
     public void compact(final long index) {
         compactionIndex = index;
+        shelf.spares.release();
         retry();
     }
 
@@ -318,7 +325,7 @@ public final class SnapshotUpkeep {
         try {
             buffers = new SnapshotBuffers(context.sliceBytes());
             final long createdMs = shelf.directory.uniqueCreatedMs(newest.index(), newest.term(), newest.createdMs() + 1);
-            merger = new SnapshotMerger(context, buffers, chain, count, createdMs);
+            merger = new SnapshotMerger(context, buffers, shelf.spares, chain, count, createdMs);
             besideBytes = 0;
         } catch (final RuntimeException e) {
             mergeFailed(newest, e);

@@ -7,6 +7,7 @@ import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.RootPages;
 import io.cairn.snapshot.SnapshotManifest.PageImage;
 import io.cairn.snapshot.cache.CachedPages;
+import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageProvider;
@@ -54,6 +55,7 @@ public final class SnapshotWriter {
     private final Listener listener;
     private final SnapshotContext context;
     private final SnapshotBuffers buffers;
+    private final SparePageFiles spares;
     private final SnapshotRequest request;
     private final SnapshotManifest base;
     private final RateLimit rate;
@@ -77,7 +79,8 @@ public final class SnapshotWriter {
     /** Writes relative to {@code base}, or a full one when that is null. */
     SnapshotWriter(
         final SnapshotContext context, final SnapshotBuffers buffers, final SnapshotRequest request, final SnapshotManifest base,
-        final Listener listener) {
+        final SparePageFiles spares, final Listener listener) {
+        this.spares = spares;
         this.listener = listener;
         this.context = context;
         this.buffers = buffers;
@@ -126,6 +129,10 @@ public final class SnapshotWriter {
      */
     public long nextWorkNs() {
         return rate.nextNs();
+    }
+
+    boolean waitsForRate(final long nowNs) {
+        return !context.isHurried() && !rate.allows(nowNs);
     }
 
     /** Gives up and removes everything written; harmless when done. */
@@ -200,7 +207,7 @@ public final class SnapshotWriter {
             case WALKING:
                 if (walkSlice()) {
                     build = new SnapshotBuild(context, buffers, describe());
-                    build.open();
+                    build.open(spares);
                     build.machine().cancelledBy(() -> cancelRequested);
                     retired = arena.memory() instanceof CachedPages cached ? new RetiredPageRelease(cached, build) : null;
                     unwritten = new UnwrittenPages(build.pages().stored());

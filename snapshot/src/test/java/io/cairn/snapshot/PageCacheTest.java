@@ -165,6 +165,22 @@ class PageCacheTest {
     }
 
     @Test
+    void shouldPauseWarmingWhileASnapshotHasWork() {
+        writeOneSnapshot();
+        cache.capacityBytes(1 << 20);
+        try (SnapshotStore store = new SnapshotStore(context(io).preloadBytes(0).conclude()); TestState state = restore(store)) {
+            final SnapshotWriter writer = store.begin(state.request(2).incremental(true));
+            final long usedBytes = cache.usedBytes();
+            IntStream.range(0, 100).forEach(store::doWork);
+            assertEquals(usedBytes, cache.usedBytes());
+
+            StoreFixture.drive(writer);
+            settle(store);
+            assertTrue(cache.usedBytes() >= store.liveBytes());
+        }
+    }
+
+    @Test
     void shouldKeepCursorsAndValuesWhileTheirPagesAreEvicted() {
         writeOneSnapshot();
         try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = restore(store)) {

@@ -18,6 +18,10 @@ public final class DirectoryTree {
         delete(io, io::delete, path, 0);
     }
 
+    static void delete(final StorageIo io, final Consumer<Path> deletion, final Path path) {
+        delete(io, deletion, path, 0);
+    }
+
     /**
      * Takes a published directory away: renamed first, so that no crash leaves half of it under a name that is read.
      * <p>Crash before the rename is durable: it is there, whole. After: {@code .deleting}, which the next open removes.

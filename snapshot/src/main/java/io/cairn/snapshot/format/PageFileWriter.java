@@ -34,7 +34,6 @@ public final class PageFileWriter implements AutoCloseable {
     private int nextPage;
     private int nextSlot;
     private long unforcedBytes;
-    private long endPosition;
     private int syncedPages;
     private int syncedEndPage;
 
@@ -46,7 +45,7 @@ public final class PageFileWriter implements AutoCloseable {
     }
 
     /**
-     * Makes both files; the page sets must be in the buffers.
+     * Makes both files; the page sets must be in the buffers. A dense page file has no gaps, so it may overwrite an old one.
      *
      * @param uncachedBytes asked before each slice: 0 to write through the system's page cache, else the length of a write that bypasses it.
      */
@@ -58,7 +57,8 @@ public final class PageFileWriter implements AutoCloseable {
         this.forceBytes = forceBytes;
         this.header = header;
         stored = header.isIncremental() ? buffers.stored() : buffers.live();
-        pages = io.open(dir.resolve(PageFile.FILE_NAME), OpenMode.CREATE_NEW);
+        final Path file = dir.resolve(PageFile.FILE_NAME);
+        pages = io.open(file, header.isDense() && io.exists(file) ? OpenMode.READ_WRITE : OpenMode.CREATE_NEW);
         try {
             index = io.open(dir.resolve(PageIndex.FILE_NAME), OpenMode.CREATE_NEW);
         } catch (final RuntimeException e) {
@@ -72,7 +72,6 @@ public final class PageFileWriter implements AutoCloseable {
     public void begin() {
         final int crc = PageFile.encodeHeader(header, buffers.slice());
         pages.write(0, buffers.slice(), 0, PageFile.HEADER_LENGTH);
-        endPosition = PageFile.HEADER_LENGTH;
         checksum = buffers.checksums().fold(0, crc);
         PageIndex.writeHead(indexWriter, header, buffers.live(), header.isIncremental() ? stored : null);
         nextPage = stored.next(0);
@@ -116,7 +115,6 @@ public final class PageFileWriter implements AutoCloseable {
             } else {
                 pages.write(PageFile.position(firstSlot, pageSize), slice, 0, length);
             }
-            endPosition = PageFile.position(endSlot, pageSize);
             unforcedBytes += length;
             if (unforcedBytes >= forceBytes.getAsLong()) {
                 sync();
@@ -162,7 +160,7 @@ public final class PageFileWriter implements AutoCloseable {
     /** Ends both files and forces them; returns what they must be from now on. */
     public List<StoredFile> finish() {
         final long length = PageFile.lengthBytes(header);
-        if (endPosition < length) {
+        if (pages.size() != length) {
             pages.truncate(length);
         }
         sync();

@@ -232,6 +232,23 @@ public final class MappedStorageIo implements StorageIo {
     }
 
     @Override
+    public long reusableBytes(final Path file) {
+        try {
+            return switch (Files.getFileStore(file).type()) {
+                case "ext3", "ext4", "xfs" -> Files.isSymbolicLink(file) ? 0 : Files.size(file);
+                default -> 0;
+            };
+        } catch (final IOException unknown) {
+            return 0;
+        }
+    }
+
+    @Override
+    public boolean isUnshared(final Path file) {
+        return NamelessFile.isUnshared(file);
+    }
+
+    @Override
     public long usableSpaceBytes(final Path dir) {
         try {
             return Files.getFileStore(dir).getUsableSpace();

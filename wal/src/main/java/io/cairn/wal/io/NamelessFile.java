@@ -67,23 +67,36 @@ final class NamelessFile implements AutoCloseable {
     /** Once it is nobody it stays so: what has no name cannot be opened. */
     Sharing sharing() {
         if (!isAlone) {
-            if (hasName() || CALLS.fcntl(descriptor, F_SETSIG, SIGURG) != 0) {
-                return Sharing.UNKNOWN;
-            }
-            if (CALLS.fcntl(descriptor, F_SETLEASE, F_WRLCK) != 0) {
-                return jnr.ffi.Runtime.getRuntime(CALLS).getLastError() == EAGAIN ? Sharing.READERS : Sharing.UNKNOWN;
-            }
-            CALLS.fcntl(descriptor, F_SETLEASE, F_UNLCK);
-            isAlone = true;
+            final Sharing sharing = probe(0);
+            isAlone = sharing == Sharing.NOBODY;
+            return sharing;
         }
         return Sharing.NOBODY;
     }
 
-    private boolean hasName() {
+    /** The same test for a file that keeps its one name. */
+    static boolean isUnshared(final Path path) {
+        try (NamelessFile file = hold(path, 0)) {
+            return file != null && file.probe(1) == Sharing.NOBODY;
+        }
+    }
+
+    private Sharing probe(final int names) {
+        if (!hasNames(names) || CALLS.fcntl(descriptor, F_SETSIG, SIGURG) != 0) {
+            return Sharing.UNKNOWN;
+        }
+        if (CALLS.fcntl(descriptor, F_SETLEASE, F_WRLCK) != 0) {
+            return jnr.ffi.Runtime.getRuntime(CALLS).getLastError() == EAGAIN ? Sharing.READERS : Sharing.UNKNOWN;
+        }
+        CALLS.fcntl(descriptor, F_SETLEASE, F_UNLCK);
+        return Sharing.NOBODY;
+    }
+
+    private boolean hasNames(final int count) {
         try {
-            return (int)Files.getAttribute(Path.of("/proc/self/fd/" + descriptor), "unix:nlink") != 0;
+            return (int)Files.getAttribute(Path.of("/proc/self/fd/" + descriptor), "unix:nlink") == count;
         } catch (final IOException unknown) {
-            return true;
+            return false;
         }
     }
 

@@ -22,7 +22,7 @@ final class SimulatedFile implements StorageFile {
         this.path = path;
         this.content = content;
         this.writable = writable;
-        io.handleOpened();
+        io.handleOpened(content);
     }
 
     @Override
@@ -126,7 +126,7 @@ final class SimulatedFile implements StorageFile {
     @Override
     public void close() {
         if (!closed && life == io.life()) {
-            io.handleClosed();
+            io.handleClosed(content);
         }
         closed = true;
     }

@@ -33,6 +33,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     private final MemoryPool pool;
     private final SplittableRandom random;
+    /** Once for each handle. */
+    private final List<SimulatedContent> openFiles = new ArrayList<>();
     private SimulatedTree tree = new SimulatedTree();
     private Map<Path, Integer> locks = new HashMap<>();
     private OperationObserver observer = OperationObserver.NONE;
@@ -45,7 +47,6 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private long mountCapacityBytes;
     private int boots = 1;
     private int life = 1;
-    private int openHandles;
     private int openRegions;
     private int writeBackOneOf;
     private boolean linksSupported = true;
@@ -173,7 +174,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
      * @return a count, 0 when all was given back.
      */
     public int openHandles() {
-        return openHandles + openRegions + locks.size();
+        return openFiles.size() + openRegions + locks.size();
     }
 
     /**
@@ -510,6 +511,17 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     @Override
+    public long reusableBytes(final Path file) {
+        return sizeOf(file);
+    }
+
+    @Override
+    public boolean isUnshared(final Path file) {
+        final SimulatedInode inode = tree.find(file);
+        return inode != null && !openFiles.contains(inode.content()) && files().stream().filter(path -> tree.find(path) == inode).count() == 1;
+    }
+
+    @Override
     public long usableSpaceBytes(final Path dir) {
         return freeBytes(dir);
     }
@@ -534,12 +546,12 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return Math.max(0, mount != null && path.startsWith(mount) ? mountCapacityBytes - mounted : capacityBytes - tree.usedBytes() + mounted);
     }
 
-    void handleOpened() {
-        openHandles++;
+    void handleOpened(final SimulatedContent content) {
+        openFiles.add(content);
     }
 
-    void handleClosed() {
-        openHandles--;
+    void handleClosed(final SimulatedContent content) {
+        openFiles.remove(content);
     }
 
     void regionOpened() {
@@ -599,7 +611,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         locks = new HashMap<>();
         boots = other.boots;
         powerLossAt = NEVER;
-        openHandles = 0;
+        openFiles.clear();
         openRegions = 0;
         life++;
     }

@@ -127,6 +127,26 @@ public interface StorageIo {
     }
 
     /**
+     * How much of a file could be overwritten without allocating blocks.
+     *
+     * @param file a file.
+     * @return its length; 0 where the file system writes elsewhere, or that is unknown.
+     */
+    default long reusableBytes(final Path file) {
+        return 0;
+    }
+
+    /**
+     * Whether nobody would see a file change.
+     *
+     * @param file a file.
+     * @return true if it has one name, and no process has it open or mapped, this one included; false if that is unknown.
+     */
+    default boolean isUnshared(final Path file) {
+        return false;
+    }
+
+    /**
      * Draws an id for a log or a history. A simulated disk may seed it.
      *
      * @return a positive random number.
