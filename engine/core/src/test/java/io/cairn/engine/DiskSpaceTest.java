@@ -89,6 +89,29 @@ final class DiskSpaceTest {
         }
     }
 
+    @Test
+    void shouldReleaseTheTrailingLogWhenTheNextSnapshotBegins() {
+        final long digest;
+        try (StorageEngine engine = StorageEngine.launch(context().set("snapshot.fallback", "false"))) {
+            write(engine, 10, 1);
+            engine.takeSnapshot().join();
+        }
+        try (StorageEngine engine = StorageEngine.launch(context().set("snapshot.fallback", "false").set("snapshot.rate", "64k"))) {
+            final long coveredIndex = engine.storage().snapshots().newestIndex();
+            write(engine, 10, 10);
+            assertTrue(engine.storage().log().sizeBytesBefore(coveredIndex) > 0);
+
+            engine.takeSnapshot();
+
+            Members.await(() -> engine.storage().log().sizeBytesBefore(coveredIndex) == 0);
+            assertEquals(coveredIndex, engine.storage().snapshots().newestIndex());
+            digest = engine.digest(false).value();
+        }
+        try (StorageEngine engine = StorageEngine.launch(context())) {
+            assertEquals(digest, engine.digest(false).value());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void shouldKeepOnlyLivePagesAfterACompaction(final boolean hasFallback) throws Exception {

@@ -33,6 +33,7 @@ final class ReplayLimitTest {
     private final AtomicLong nowNs = new AtomicLong();
     private StorageEngine engine;
     private long baseIndex;
+    private String cacheSize = "256m";
 
     @AfterEach
     void close() {
@@ -57,11 +58,22 @@ final class ReplayLimitTest {
 
     @Test
     void shouldTakeASnapshotAtHalfTheLimitOnceTheLastOneIsTenSecondsOld() {
+        cacheSize = "24m";
         launchWithState("80ms");
         write(5);
         nowNs.addAndGet(TimeUnit.SECONDS.toNanos(9));
         assertFalse(isSnapshotTaken());
         nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1));
+        assertTrue(isSnapshotTaken());
+    }
+
+    @Test
+    void shouldTakeASnapshotAtHalfTheLimitWhenFewPagesOfACachedStateChangePerSecond() {
+        launchWithState("80ms");
+        write(5);
+        nowNs.addAndGet(TimeUnit.MILLISECONDS.toNanos(50));
+        assertFalse(isSnapshotTaken());
+        nowNs.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
         assertTrue(isSnapshotTaken());
     }
 
@@ -76,7 +88,7 @@ final class ReplayLimitTest {
     private void launchWithState(final String replayLimit) {
         engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", "invoker").handDriven(1)
             .clocks(() -> 1 + TimeUnit.NANOSECONDS.toMillis(nowNs.get()), nowNs::get)
-            .set("durability", "os").set("state.cache.size", "256m").set("snapshot.rate", "0").set("snapshot.close.timeout", "0")
+            .set("durability", "os").set("state.cache.size", cacheSize).set("snapshot.rate", "0").set("snapshot.close.timeout", "0")
             .set("snapshot.trigger.ratio", "0").set("snapshot.trigger.idle", "0").set("snapshot.trigger.replay", replayLimit));
         write(STATE_MIB);
         settle();

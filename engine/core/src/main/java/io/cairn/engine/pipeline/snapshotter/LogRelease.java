@@ -35,8 +35,17 @@ final class LogRelease {
 
     /** Cheap where nothing has changed. Not while a received snapshot is ahead of the log. */
     void request() {
-        if (store.releasableIndex() != coveredIndex || store.newestIndex() != newestIndex) {
-            newestIndex = store.newestIndex();
+        request(store.newestIndex());
+    }
+
+    /**
+     * The trailing log that a snapshot will release goes when it begins, because the disk use peaks before its end. What recovery needs stays.
+     *
+     * @param snapshotIndex of the newest snapshot, or of the one that is being written.
+     */
+    void request(final long snapshotIndex) {
+        if (store.releasableIndex() != coveredIndex || snapshotIndex != newestIndex) {
+            newestIndex = snapshotIndex;
             coveredIndex = store.releasableIndex();
             releasableIndex = LogRetention.releasableIndex(configuration, log, coveredIndex, newestIndex);
         }

@@ -28,6 +28,8 @@ final class SnapshotSchedule {
     private static final long IDLE_LOG_BYTES_MAX = 64 << 10;
     /** Snapshots this far apart cost little. */
     private static final long RELAXED_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
+    /** So do snapshots that write under 64 MiB a second on average. */
+    private static final long RELAXED_NS_PER_BYTE = 15;
     private static final long NS_PER_LOG_BYTE = 2;
     /** A start may find no page in the system's cache. It then reads from the device all pages in file order, or those that it needs. */
     private static final long NS_PER_WARMED_PAGE = 5_000;
@@ -106,7 +108,15 @@ final class SnapshotSchedule {
 
     /** A snapshot that is cheap beside the work since the last one is taken at half the replay limit. Only a heavy load uses all of it. */
     private boolean isCheap(final long nowNs) {
-        return nowNs - publishedNs >= RELAXED_INTERVAL_NS || positions.appliedBytes.get() - covered.logBytes >= store.liveBytes() / 2;
+        return nowNs - publishedNs >= RELAXED_INTERVAL_NS || positions.appliedBytes.get() - covered.logBytes >= store.liveBytes() / 2 ||
+            changesFewPages(nowNs);
+    }
+
+    /** Beyond the cache no snapshot is cheap, because misses wait for it. */
+    private boolean changesFewPages(final long nowNs) {
+        final PageCache cache = storage.cache();
+        final long sinceFreezeNs = nowNs - publishedNs + positions.snapshotDurationNs.get();
+        return cache != null && store.liveBytes() <= cache.capacityBytes() && cache.dirtyBytes() <= sinceFreezeNs / RELAXED_NS_PER_BYTE;
     }
 
     /** One small entry can delete a whole range or table. */

@@ -433,6 +433,7 @@ public final class SnapshotterAgent implements Agent {
         try {
             writer = store.begin(request);
             state = State.WRITING;
+            release.request(handover.index());
         } catch (final SnapshotException ex) {
             failed(ex);
         }
