@@ -10,6 +10,8 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.SnapshotException;
+import io.cairn.snapshot.SnapshotFinding;
+import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.SimulatedCrash;
@@ -509,6 +511,7 @@ final class SimulatedMember {
         final SimulatedStorageIo before = disk;
         disk = takesPower ? before.afterPowerLoss(random.nextLong()) : before.afterProcessCrash();
         before.close();
+        verifySnapshots();
         mayForget = takesPower && !"group".equals(mix.durability());
         if (mayForget) {
             coverage.add(Coverage.Event.POWER_LOSS_OF_THE_UNFORCED);
@@ -573,6 +576,22 @@ final class SimulatedMember {
         countRepairs();
         engine.close();
         engine = null;
+        verifySnapshots();
+    }
+
+    /** A member recovers from a bad snapshot, so no other check notices that it wrote one. */
+    private void verifySnapshots() {
+        if (isDamaged) {
+            return;
+        }
+        final Path dir = DATA.resolve("snapshots");
+        final SnapshotVerifier verifier = new SnapshotVerifier(disk);
+        for (final String name : verifier.names(dir)) {
+            final List<SnapshotFinding> findings = verifier.verify(dir, name);
+            if (!findings.isEmpty()) {
+                throw new AssertionError("member " + id + " has a damaged snapshot on an intact disk: " + findings.get(0));
+            }
+        }
     }
 
     /** @return files, regions and locks that it did not give back when it ended. */
