@@ -104,6 +104,9 @@ final class Follower {
         for (int i = (int)Math.min(count, Math.max(0, state.commitIndex - previous)); i < count; i++) {
             final long index = previous + 1 + i;
             if (index > state.lastIndex) {
+                // Damage has left no trace of the entry that this one would continue. The snapshot that the member has asked for restarts the log.
+                blocked = state.lastTerm == RaftLog.UNKNOWN;
+                offeredIndex = blocked ? index - 1 : offeredIndex;
                 return index;
             }
             final long own = state.termAt(index);

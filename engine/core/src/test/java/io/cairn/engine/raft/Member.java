@@ -107,7 +107,7 @@ final class Member implements RaftLog {
 
     /** The end of a log is always known: by an entry, or by a mark. */
     private long lastTerm() {
-        return entry(last()).term();
+        return log.isEmpty() && lostTerms.contains(snapshotIndex) ? UNKNOWN : entry(last()).term();
     }
 
     /** Something that it promised is not there now. */
@@ -228,7 +228,7 @@ final class Member implements RaftLog {
 
     @Override
     public long termAt(final long index) {
-        if (index < snapshotIndex || index > last()) {
+        if (index < snapshotIndex || index > last() || index == snapshotIndex && lostTerms.contains(index)) {
             return UNKNOWN;
         }
         return lostTerms.contains(index) ? termOfNeighbours(index) : entry(index).term();

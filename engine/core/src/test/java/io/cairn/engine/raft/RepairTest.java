@@ -54,6 +54,27 @@ final class RepairTest {
         assertEquals(RaftCore.NONE, broken.core.leaderId(), "nobody leads");
     }
 
+    @Test
+    void shouldWaitForASnapshotWhenAnEmptyLogDoesNotKnowWhatItContinues() {
+        final Cluster cluster = stopped(4);
+        final Member broken = cluster.member(0);
+        broken.compact(5);
+        broken.lostTerms.add(5L);
+        broken.endLost = true;
+        restart(cluster, 0, 1, 2);
+        final Member leader = cluster.elect();
+        leader.propose(7);
+        cluster.run(100);
+        assertEquals(5, broken.last());
+
+        leader.compact(6);
+        broken.install(leader);
+        cluster.run(100);
+
+        assertEquals(leader.last(), broken.core.commitIndex());
+        assertFalse(broken.endLost);
+    }
+
     /** Heartbeats come every 20 milliseconds: when an answer comes, another member has been asked, or the same one again. */
     @Test
     void shouldTakeAnAnswerThatComesLaterThanAHeartbeat() {

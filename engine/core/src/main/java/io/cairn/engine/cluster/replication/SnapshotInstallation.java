@@ -8,6 +8,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.raft.RaftLog;
 import io.cairn.engine.raft.Role;
 import io.cairn.wal.WriteAheadLog;
 
@@ -97,7 +98,9 @@ public final class SnapshotInstallation {
     }
 
     private int decide(final NodeState next) {
-        if (core.commitIndex() >= next.index()) {
+        // A log that does not know what it continues takes no entries until it is reset.
+        final boolean needsReset = core.lastTerm() == RaftLog.UNKNOWN && next.index() == log.lastIndex();
+        if (core.commitIndex() >= next.index() && !needsReset) {
             if (log.firstIndex() > next.index() + 1) {
                 handover.declined();
             } else {
