@@ -59,23 +59,17 @@ class MemoryBoundTest {
     private static List<KeyValueStore<Bytes, byte[]>> open(final StoreBench bench, final int count) {
         final List<KeyValueStore<Bytes, byte[]>> stores =
             IntStream.range(0, count).mapToObj(number -> bench.openLogged(CairnStores.keyValueStore("store-" + number).get())).toList();
-        awaitBound();
-        return stores;
-    }
-
-    private static void awaitBound() {
         final long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         while (SharedCache.PAGES.usedBytes() > BOUND) {
             assertTrue(System.nanoTime() < deadlineNs, "the cache does not shrink");
             Thread.yield();
         }
+        return stores;
     }
 
-    /** While a reader is descheduled its frames cannot be reused. The cache then takes a few more, and must return them. */
     private static void assertWithinBound() {
         final long usedBytes = SharedCache.PAGES.usedBytes();
-        assertTrue(usedBytes <= BOUND + BOUND / 16, () -> "the cache takes " + usedBytes + " bytes");
-        awaitBound();
+        assertTrue(usedBytes <= BOUND, () -> "the cache takes " + usedBytes + " bytes");
     }
 
     @ParameterizedTest
