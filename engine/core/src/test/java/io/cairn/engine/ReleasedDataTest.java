@@ -60,14 +60,16 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed", "cbeed25c, node", "cbeed25c, killed"})
+    @CsvSource({
+        "199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed", "cbeed25c, node", "cbeed25c, killed",
+        "c1a055e0, node", "c1a055e0, killed"})
     void shouldOpenASingleNode(final String release, final String name) throws IOException {
         unpack(release);
         checkAndContinue(dir.resolve(name), digest(name), 42, "Rome");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c"})
+    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c", "c1a055e0"})
     void shouldContinueACluster(final String release) throws IOException {
         unpack(release);
         try (HandDrivenCluster cluster = new HandDrivenCluster(dir, ReleaseFixture.MEMBERS, ReleaseFixture.MEMBERS)) {
@@ -90,7 +92,7 @@ final class ReleasedDataTest {
 
     /** A backup by 7fa6afe ends at the newest snapshot; later ones include the log after it. */
     @ParameterizedTest
-    @CsvSource({"7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome"})
+    @CsvSource({"7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome"})
     void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
         unpack(release);
         new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
@@ -98,7 +100,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"7fa6afe", "cbeed25c"})
+    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0"})
     void shouldAddToABackupAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
         try (StorageEngine engine = StorageEngine.launch(context(dir.resolve("node")))) {
@@ -109,7 +111,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"7fa6afe, cluster-backup", "cbeed25c, cluster"})
+    @CsvSource({"7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster"})
     void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
         unpack(release);
         try (HandDrivenCluster cluster = new HandDrivenCluster(Files.createDirectory(dir.resolve("restored")), 1, 1)) {

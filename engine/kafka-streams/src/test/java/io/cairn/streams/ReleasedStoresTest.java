@@ -113,7 +113,7 @@ final class ReleasedStoresTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"7fa6afe", "cbeed25c"})
+    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0"})
     void shouldOpenEveryKindOfStoreAndContinue(final String release) throws IOException {
         unpack(release);
         for (int count = RECORDS; count < RECORDS + 2; count++) {
