@@ -1,5 +1,7 @@
 package io.cairn.engine.pipeline;
 
+import io.cairn.engine.node.storage.NodeSettings;
+import io.cairn.engine.node.storage.SimulationHooks;
 import org.agrona.concurrent.Agent;
 
 import java.util.SplittableRandom;
@@ -13,23 +15,24 @@ final class HandDrivenAgents implements Agent {
 
     private final SplittableRandom random;
     private final int slow;
+    private final SimulationHooks hooks;
     private final Agent[] agents;
 
     /**
-     * @param seed   of the order.
-     * @param slow   the agent that is passed over most of the times, -1 for none.
-     * @param agents to be driven.
+     * @param settings give the seed of the order, and the agents that are slow or blocked.
+     * @param agents   to be driven.
      */
-    HandDrivenAgents(final long seed, final int slow, final Agent... agents) {
-        this.random = new SplittableRandom(seed);
-        this.slow = slow;
+    HandDrivenAgents(final NodeSettings settings, final Agent... agents) {
+        random = new SplittableRandom(settings.scheduleSeed());
+        slow = settings.slowAgent();
+        hooks = settings.hooks();
         this.agents = agents;
     }
 
     @Override
     public int doWork() throws Exception {
         final int chosen = random.nextInt(agents.length);
-        return chosen == slow && random.nextInt(SLOW_ONE_OF) != 0 ? 0 : agents[chosen].doWork();
+        return chosen == slow && random.nextInt(SLOW_ONE_OF) != 0 || hooks.isBlocked(chosen) ? 0 : agents[chosen].doWork();
     }
 
     @Override

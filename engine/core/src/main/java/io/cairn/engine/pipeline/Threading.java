@@ -118,7 +118,7 @@ final class Threading {
         final AgentThreads threads = new AgentThreads(settings.threadFactory(), reports.failure());
         if (!settings.backgroundThreads()) {
             return threads.invoke(invoked(
-                new HandDrivenAgents(settings.scheduleSeed(), settings.slowAgent(), sequencer, applier, syncer, allocator, snapshotter)));
+                new HandDrivenAgents(settings, sequencer, applier, syncer, allocator, snapshotter)));
         }
         threads.addBehind(failStop(allocator, AgentRole.ALLOCATOR), new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
         threads.addBehind(failStop(snapshotter, AgentRole.SNAPSHOTTER), new WakeupIdleStrategy(

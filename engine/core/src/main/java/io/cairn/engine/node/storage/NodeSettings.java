@@ -52,6 +52,11 @@ public record NodeSettings(
     /** The key-value machine, which any thread may run. */
     public static final Supplier<StateMachine> KEY_VALUE_MACHINE = KeyValueStateMachine::new;
 
+    /** The simulator passes its hooks with its clock, so that the public context needs no setting for them. */
+    public SimulationHooks hooks() {
+        return nanoClock instanceof SimulationHooks hooks ? hooks : SimulationHooks.NONE;
+    }
+
     /** Whether the thread that appends to the log also fsyncs it, in a mode other than {@code auto}. */
     public boolean syncsInline(final ThreadingMode mode) {
         return (mode == ThreadingMode.INVOKER || mode == ThreadingMode.SINGLE || mode == ThreadingMode.CALLERS) &&
