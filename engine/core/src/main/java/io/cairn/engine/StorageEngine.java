@@ -31,6 +31,7 @@ import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineFailure;
+import io.cairn.engine.pipeline.link.HeapWait;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.rpc.server.AdminServer;
@@ -45,6 +46,7 @@ import io.cairn.fsm.StateDigest;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
+import org.agrona.LangUtil;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -90,6 +92,9 @@ public final class StorageEngine implements AutoCloseable {
     private final LocalReads localReads;
     private final StoreGroup stores;
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
+    private final HeapWait heap = new HeapWait();
+    /** What {@link #close} does, in order. Allocated ahead, because the heap may be full then. */
+    private final AutoCloseable[] shutdown;
     private volatile boolean launched;
     private volatile boolean closed;
     /** Counted down when close has released everything. */
@@ -148,6 +153,8 @@ public final class StorageEngine implements AutoCloseable {
             new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex));
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null);
+        shutdown = new AutoCloseable[] {
+            pipeline::handOver, administration, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
         launched = true;
     }
 
@@ -162,7 +169,8 @@ public final class StorageEngine implements AutoCloseable {
             configuration.durationNs(ConfigKeys.SESSION_TIMEOUT),
             threadingMode() == ThreadingMode.INVOKER,
             isMember || configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP,
-            localReads,
+            // In invoker mode reads must drive the engine, or log time would stand still and no key would expire.
+            threadingMode() == ThreadingMode.INVOKER ? null : localReads,
             this::version);
     }
 
@@ -389,7 +397,15 @@ public final class StorageEngine implements AutoCloseable {
      * @return completes with the copy, fsynced and verified.
      */
     public CompletableFuture<SnapshotManifest> backup(final Backup backup) {
-        final Supplier<SnapshotManifest> copy = () -> backup.takeFromNode(backupSource, storage.log().ioBudget(), NodeSource::park).manifest();
+        final Supplier<SnapshotManifest> copy = () -> {
+            try {
+                return backup.takeFromNode(backupSource, storage.log().ioBudget(), NodeSource::park).manifest();
+            } catch (final OutOfMemoryError ex) {
+                // Failing the future allocates too.
+                heap.await();
+                throw ex;
+            }
+        };
         return forApplication(CompletableFuture.supplyAsync(copy, task -> {
             final Thread thread = new Thread(task, "cairn-backup");
             thread.setDaemon(true);
@@ -549,8 +565,7 @@ public final class StorageEngine implements AutoCloseable {
         boolean interrupted = Thread.interrupted();
         try {
             if (isFirst) {
-                pipeline.handOver();
-                CloseHelper.closeAll(administration, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events);
+                shutDown();
             } else {
                 interrupted |= awaitEnd();
             }
@@ -559,6 +574,27 @@ public final class StorageEngine implements AutoCloseable {
                 open.countDown();
             }
             keepInterrupt(interrupted);
+        }
+    }
+
+    /** Takes every step, even after an {@link Error}, and then throws the first failure. */
+    private void shutDown() {
+        heap.await();
+        Throwable first = null;
+        for (final AutoCloseable step : shutdown) {
+            try {
+                step.close();
+            } catch (final Throwable ex) {
+                heap.awaitAfter(ex);
+                if (first == null) {
+                    first = ex;
+                } else if (!(ex instanceof OutOfMemoryError) && ex != first) {
+                    first.addSuppressed(ex);
+                }
+            }
+        }
+        if (first != null) {
+            LangUtil.rethrowUnchecked(first);
         }
     }
 
@@ -588,6 +624,11 @@ public final class StorageEngine implements AutoCloseable {
     /** For tests that look at what is on the disk and in the state. */
     NodeStorage storage() {
         return storage;
+    }
+
+    /** For the simulator, which links clients of its own. */
+    Pipeline pipeline() {
+        return pipeline;
     }
 
     /** For tests that take the place of a client. */

@@ -10,6 +10,9 @@ import java.util.function.Consumer;
 /**
  * One request of a store, from its submission to its result. The thread that runs the {@link CallWindow} writes the result, and publishes it to the
  * caller with {@link #isDone}.
+ * <p>
+ * The request reads the caller's arrays, so it must not run once the caller has returned. An asynchronous caller waits for the first encoding, and
+ * resends use a copy of it. A blocking caller waits for the result, or calls {@link #abandon}.
  */
 final class Call<T> {
     /** What a call does to the session. */
@@ -23,7 +26,7 @@ final class Call<T> {
         }
     }
 
-    /** Encodes a request, possibly more than once and on any thread. */
+    /** Encodes a request, possibly more than once and on any thread, but only while its caller waits. */
     @FunctionalInterface
     interface Request {
         /** @return the correlation id, or a negative status. */
@@ -63,6 +66,8 @@ final class Call<T> {
     final Request request;
     /** Its caller may run the engine for it before the call is queued. */
     boolean isDirect;
+    /** The command or query of an asynchronous call, as it was first encoded. */
+    byte[] encoded;
     int attempts;
     /** How many commands the window had seen not executed when this call was sent. */
     int notExecutedBefore;
@@ -75,10 +80,12 @@ final class Call<T> {
 
     private final Decoder<T> decoder;
     private final Consumer<Call<T>> onDone;
+    private volatile boolean isEncoding;
+    private volatile boolean isAbandoned;
     private T result;
     private Throwable failure;
 
-    /** @param onDone null if the caller blocks until the call is done; must not run application code. */
+    /** @param onDone null if the caller blocks until the call is done; must neither throw nor run application code. */
     Call(final Kind kind, final Request request, final Decoder<T> decoder, final Consumer<Call<T>> onDone) {
         this.kind = kind;
         this.request = request;
@@ -90,6 +97,25 @@ final class Call<T> {
         return onDone == null;
     }
 
+    /** @return the result of {@link Request#send}; UNKNOWN, with nothing sent, if the caller has left. */
+    long encode(final CallWindow window) {
+        // Set before the check, as in abandon(): one of the two threads sees the other's flag.
+        isEncoding = true;
+        try {
+            return isAbandoned ? ReplyStatus.UNKNOWN : request.send(window);
+        } finally {
+            isEncoding = false;
+        }
+    }
+
+    /** The caller leaves without a result. What was sent may take effect, but the request is not encoded again. */
+    void abandon() {
+        isAbandoned = true;
+        while (isEncoding) {
+            Thread.yield();
+        }
+    }
+
     /** This may run on an engine thread, which a result too large for the heap must not stop. */
     void complete(final int status, final long index, final KeyValueReplies replies) {
         try {
@@ -98,7 +124,7 @@ final class Call<T> {
             } else {
                 failure = new KeyValueException(status);
             }
-        } catch (final RuntimeException | VirtualMachineError ex) {
+        } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             failure = ex;
         }
         finish();

@@ -27,6 +27,8 @@ import java.util.concurrent.locks.LockSupport;
  * <p>
  * A query whose reply found no room in the reply ring is sent again when nothing else is in flight, so that it has the ring to itself. So is a
  * query that followed a command which was not executed yet: it must see that command.
+ * <p>
+ * Whatever allocates here fails only the call that it is for, so a full heap loses no call and stops no engine thread.
  */
 final class CallWindow implements ReplyHandler {
     static final long NOT_SENT = -1;
@@ -50,9 +52,11 @@ final class CallWindow implements ReplyHandler {
     private final ScanRange range = new ScanRange();
     private final Bytes[] bytes = {new Bytes(), new Bytes(), new Bytes(), new Bytes()};
     private final UnsafeBuffer[] buffers = {new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY)};
-    private final Deque<Call<?>> notExecuted = new ArrayDeque<>();
-    private final Deque<Call<?>> commandRetries = new ArrayDeque<>();
-    private final Deque<Call<?>> queryRetries = new ArrayDeque<>();
+    private final Call<?> sessionOpening = new Call<>(Call.Kind.OPEN_SESSION, null, null, null);
+    /** These three never grow: they hold calls that were in flight, and no new call is sent while they hold any. */
+    private final Deque<Call<?>> notExecuted;
+    private final Deque<Call<?>> commandRetries;
+    private final Deque<Call<?>> queryRetries;
     private SessionState sessionState = SessionState.NONE;
     private int sessionFailure;
     private int commandsInFlight;
@@ -68,6 +72,9 @@ final class CallWindow implements ReplyHandler {
         this.client = client;
         sessionTimeoutMs = TimeUnit.NANOSECONDS.toMillis(sessionTimeoutNs);
         inFlight = new Call<?>[client.inFlightMax()];
+        notExecuted = new ArrayDeque<>(inFlight.length);
+        commandRetries = new ArrayDeque<>(inFlight.length);
+        queryRetries = new ArrayDeque<>(inFlight.length);
     }
 
     /** For a request: the client to send with. */
@@ -112,11 +119,15 @@ final class CallWindow implements ReplyHandler {
     boolean offerDirectly(final Call<?> call) {
         isDirect = true;
         client.direct(true);
-        final boolean isTaken = offer(call);
-        client.direct(false);
-        client.readDirectReply(this);
-        isDirect = false;
-        return isTaken;
+        try {
+            final boolean isTaken = offer(call);
+            client.direct(false);
+            client.readDirectReply(this);
+            return isTaken;
+        } finally {
+            client.direct(false);
+            isDirect = false;
+        }
     }
 
     /**
@@ -199,7 +210,7 @@ final class CallWindow implements ReplyHandler {
         final long correlationId;
         try {
             correlationId = Outlined.call(encoder, call, 0);
-        } catch (final RuntimeException | VirtualMachineError ex) {
+        } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             call.fail(ex);
             wakeLater(call);
             return true;
@@ -245,7 +256,16 @@ final class CallWindow implements ReplyHandler {
         }
         client.awaited(call.isBlocking());
         client.unordered(call.kind == Call.Kind.UNORDERED_QUERY);
-        return call.request.send(this);
+        if (call.encoded != null) {
+            buffers[0].wrap(call.encoded);
+            return call.kind.isQuery() ? client.query(buffers[0], 0, call.encoded.length) : client.command(buffers[0], 0, call.encoded.length);
+        }
+        client.copyTo(call.isBlocking() ? null : call);
+        try {
+            return call.encode(this);
+        } finally {
+            client.copyTo(null);
+        }
     }
 
     /** @return BACK_PRESSURED while the session is being opened, or why it cannot be. */
@@ -259,7 +279,7 @@ final class CallWindow implements ReplyHandler {
             if (correlationId < 0) {
                 return correlationId;
             }
-            inFlight[EmbeddedClient.slotOf(correlationId)] = new Call<>(Call.Kind.OPEN_SESSION, null, null, null);
+            inFlight[EmbeddedClient.slotOf(correlationId)] = sessionOpening;
             sessionState = SessionState.OPENING;
         }
         return ReplyStatus.BACK_PRESSURED;
@@ -271,11 +291,8 @@ final class CallWindow implements ReplyHandler {
         final Call<?> call = inFlight[slot];
         inFlight[slot] = null;
         if (call.kind == Call.Kind.OPEN_SESSION) {
-            sessionState = status < 0 ? SessionState.NONE : SessionState.OPEN;
+            sessionState = status >= 0 && enterSession(buffer.getLong(offset)) ? SessionState.OPEN : SessionState.NONE;
             sessionFailure = Math.min(status, 0);
-            if (status >= 0) {
-                client.session(new SessionIdentity(buffer.getLong(offset), 1, false));
-            }
             return;
         }
         if (call.kind == Call.Kind.COMMAND) {
@@ -294,13 +311,31 @@ final class CallWindow implements ReplyHandler {
         }
     }
 
+    /** @return false if the heap is full. The next command then opens another session, and this one expires. */
+    private boolean enterSession(final long sessionId) {
+        try {
+            client.session(new SessionIdentity(sessionId, 1, false));
+            return true;
+        } catch (final OutOfMemoryError ex) {
+            return false;
+        }
+    }
+
     private void complete(final Call<?> call, final int status, final long index) {
         if ((status == ReplyStatus.UNAVAILABLE || status == ReplyStatus.UNKNOWN) && client.channel().cause() != null) {
-            call.fail(new KeyValueException(status, client.explain(status)));
+            call.fail(explained(status));
         } else {
             call.complete(status, index, replies);
         }
         wakeLater(call);
+    }
+
+    private Throwable explained(final int status) {
+        try {
+            return new KeyValueException(status, client.explain(status));
+        } catch (final VirtualMachineError | LinkageError ex) {
+            return ex;
+        }
     }
 
     private void onCommandReply(final Call<?> call, final int status, final long index) {

@@ -77,6 +77,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private boolean isDirect;
     private int queryFlags;
     private boolean isStackChecked;
+    private Call<?> copyTarget;
 
     /**
      * @param link    where requests and replies travel, and how to reach the engine.
@@ -231,6 +232,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long command(final DirectBuffer command, final int offset, final int length) {
+        copy(command, offset, length);
         if (session == null) {
             return request(IngressDescriptor.COMMAND, NO_FLAGS, command, offset, length);
         }
@@ -298,7 +300,21 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long query(final DirectBuffer query, final int offset, final int length) {
+        copy(query, offset, length);
         return request(IngressDescriptor.QUERY, queryFlags, query, offset, length);
+    }
+
+    /** @param call gets a copy of the next command or query, before it is sent; null for no copy. */
+    void copyTo(final Call<?> call) {
+        copyTarget = call;
+    }
+
+    private void copy(final DirectBuffer request, final int offset, final int length) {
+        if (copyTarget != null && length <= requestBytesMax) {
+            final byte[] bytes = new byte[length];
+            request.getBytes(offset, bytes);
+            copyTarget.encoded = bytes;
+        }
     }
 
     /**

@@ -40,7 +40,7 @@ public final class EmbeddedMachineClient implements MachineClient {
     }
 
     private CompletableFuture<Answer> command(final boolean isAwaited, final byte[] command) {
-        final UnsafeBuffer buffer = new UnsafeBuffer(command.clone());
+        final UnsafeBuffer buffer = new UnsafeBuffer(command);
         return calls.command(isAwaited, out -> out.client().command(buffer, 0, buffer.capacity()), DECODER);
     }
 
@@ -55,7 +55,7 @@ public final class EmbeddedMachineClient implements MachineClient {
     }
 
     private CompletableFuture<Answer> query(final boolean isAwaited, final byte[] query) {
-        final UnsafeBuffer buffer = new UnsafeBuffer(query.clone());
+        final UnsafeBuffer buffer = new UnsafeBuffer(query);
         return calls.query(isAwaited, out -> out.client().query(buffer, 0, buffer.capacity()), DECODER);
     }
 

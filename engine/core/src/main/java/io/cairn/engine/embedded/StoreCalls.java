@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
@@ -98,9 +99,11 @@ final class StoreCalls {
         }
         commands.requireStack();
         group.callbacks().throttle();
-        final CompletableFuture<T> future = new CompletableFuture<>();
-        dispatch(CallbackExecutor.isCallbackThread(), () -> future.complete(value));
-        return future;
+        final LocalResult<T> result = new LocalResult<>(value);
+        commands.reserve();
+        dispatch(result);
+        commands.release();
+        return result.future;
     }
 
     private <T> CompletableFuture<T> submit(
@@ -109,59 +112,132 @@ final class StoreCalls {
         if (!isDirect) {
             connection.requireStack();
         }
+        if (!isBlocking) {
+            return submitAsync(connection, kind, request, decoder);
+        }
+        final Call<T> call = new Call<>(kind, request, decoder, null);
+        call.isDirect = isDirect;
+        if (!enter(kind)) {
+            return closed();
+        }
+        try {
+            connection.submit(call);
+            return outcome(connection, call);
+        } finally {
+            if (!call.isDone) {
+                call.abandon();
+            }
+            openCalls.getAndDecrement();
+        }
+    }
+
+    /** Counts a call as open. @return false if the store is closed. */
+    private boolean enter(final Call.Kind kind) {
         // Counted first: either close() waits for this call, or this call sees that the store is closed.
         openCalls.getAndIncrement();
         if (isClosed.get()) {
             openCalls.getAndDecrement();
-            return CompletableFuture.failedFuture(new KeyValueException(ReplyStatus.CLOSED));
+            return false;
         }
         if (kind == Call.Kind.COMMAND && !usesSession.get() && !usesSession.getAndSet(true)) {
             group.useSession();
         }
-        if (!isBlocking) {
-            return submitAsync(connection, kind, request, decoder);
-        }
-        try {
-            final Call<T> call = new Call<>(kind, request, decoder, null);
-            call.isDirect = isDirect;
-            connection.submit(call);
-            return outcome(connection, call);
-        } finally {
-            openCalls.getAndDecrement();
-        }
+        return true;
     }
 
+    private static <T> CompletableFuture<T> closed() {
+        return CompletableFuture.failedFuture(new KeyValueException(ReplyStatus.CLOSED));
+    }
+
+    /** Everything is allocated before the call is counted, because only its completion takes the counts back. */
     private <T> CompletableFuture<T> submitAsync(
         final StoreConnection connection, final Call.Kind kind, final Call.Request request, final Call.Decoder<T> decoder) {
+        if (isClosed.get()) {
+            return closed();
+        }
         group.callbacks().throttle();
-        final CompletableFuture<T> future = new CompletableFuture<>();
-        final boolean isNested = CallbackExecutor.isCallbackThread();
-        final int commandCount = kind == Call.Kind.COMMAND ? 1 : 0;
-        final Call<T> call = new Call<>(kind, request, decoder, done -> {
-            asyncCommands.addAndGet(-commandCount);
-            if (done.isSent) {
-                dispatch(isNested, () -> done.deliver(future));
-            } else {
-                // Refused at once. The caller still waits below, so no callback is attached yet.
-                done.deliver(future);
+        final CallResult<T> result = new CallResult<>();
+        final Call<T> call = new Call<>(kind, request, decoder, result);
+        commands.reserve();
+        if (!enter(kind)) {
+            commands.release();
+            return closed();
+        }
+        asyncCommands.addAndGet(kind == Call.Kind.COMMAND ? 1 : 0);
+        try {
+            connection.submit(call);
+            connection.awaitSent(call);
+        } finally {
+            if (!call.isSent && !call.isDone) {
+                call.abandon();
             }
-            openCalls.getAndDecrement();
-        });
-        asyncCommands.addAndGet(commandCount);
-        connection.submit(call);
-        connection.awaitSent(call);
-        return future;
+        }
+        return result.future;
     }
 
-    private void dispatch(final boolean isNested, final Runnable completion) {
+    private void dispatch(final Result<?> result) {
         incompleteFutures.incrementAndGet();
-        commands.dispatch(isNested, () -> {
-            try {
-                completion.run();
-            } finally {
-                incompleteFutures.decrementAndGet();
+        commands.dispatch(result);
+    }
+
+    /** Completes the future of an asynchronous operation. */
+    private abstract class Result<T> extends Callback {
+        final CompletableFuture<T> future = new CompletableFuture<>();
+
+        Result() {
+            super(CallbackExecutor.isCallbackThread());
+        }
+
+        abstract void complete();
+
+        @Override
+        final void run() {
+            complete();
+            incompleteFutures.decrementAndGet();
+        }
+    }
+
+    private final class LocalResult<T> extends Result<T> {
+        private final T value;
+
+        LocalResult(final T value) {
+            this.value = value;
+        }
+
+        @Override
+        void complete() {
+            future.complete(value);
+        }
+    }
+
+    private final class CallResult<T> extends Result<T> implements Consumer<Call<T>> {
+        private Call<T> call;
+
+        @Override
+        public void accept(final Call<T> done) {
+            call = done;
+            asyncCommands.addAndGet(done.kind == Call.Kind.COMMAND ? -1 : 0);
+            if (done.isSent || !completeAtOnce()) {
+                dispatch(this);
             }
-        });
+            commands.release();
+            openCalls.getAndDecrement();
+        }
+
+        /** For a call that was refused before it was sent. Its caller still waits, so no callback is attached yet. */
+        private boolean completeAtOnce() {
+            try {
+                complete();
+                return true;
+            } catch (final OutOfMemoryError ex) {
+                return false;
+            }
+        }
+
+        @Override
+        void complete() {
+            call.deliver(future);
+        }
     }
 
     <T> T await(final CompletableFuture<T> future) {

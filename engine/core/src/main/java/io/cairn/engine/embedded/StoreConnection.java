@@ -44,7 +44,17 @@ final class StoreConnection {
     private final boolean areRepliesSlow;
     private final boolean isRemote;
     private final Queue<Call<?>> queued = new ConcurrentLinkedQueue<>();
-    private final Queue<Runnable> invokerTasks = new ConcurrentLinkedQueue<>();
+    /** Guarded by itself. */
+    private final Callback.Queue invokerTasks = new Callback.Queue();
+    private final Callback retry = new Callback(true) {
+        @Override
+        void run() {
+            LockSupport.parkNanos(RETRY_NS);
+            isRetryScheduled = false;
+            client.drive();
+            combine();
+        }
+    };
     private final AtomicInteger round = new AtomicInteger();
     private final YieldBackoff yieldBackoff = new YieldBackoff();
     private volatile boolean isRetryScheduled;
@@ -88,6 +98,7 @@ final class StoreConnection {
         return turns != null && client.channel().direct() != null && StackGuard.isEnoughForDirect(submittedCount++);
     }
 
+    /** The call is sent, queued or failed afterwards, even if the heap is full. */
     void submit(final Call<?> call) {
         Outlined.call(submission, call, 0);
     }
@@ -99,10 +110,19 @@ final class StoreConnection {
         if (round.compareAndSet(IDLE, RUNNING)) {
             Outlined.call(rounds, call, 0);
         } else {
-            queued.add(call);
+            enqueue(call);
             combine();
         }
         return 0;
+    }
+
+    /** On the caller's thread. */
+    private void enqueue(final Call<?> call) {
+        try {
+            queued.add(call);
+        } catch (final OutOfMemoryError ex) {
+            call.fail(ex);
+        }
     }
 
     /**
@@ -129,10 +149,16 @@ final class StoreConnection {
         }
         if (call == null) {
             call = new PutRequest().toCall(tableId, key, value);
-            queued.add(call);
+            enqueue(call);
         }
-        combine();
-        return awaiter.applyAsLong(call);
+        try {
+            combine();
+            return awaiter.applyAsLong(call);
+        } finally {
+            if (!call.isDone) {
+                call.abandon();
+            }
+        }
     }
 
     private void combine() {
@@ -163,14 +189,27 @@ final class StoreConnection {
     }
 
     private void step(final Call<?> own) {
+        try {
+            exchange(own);
+        } catch (final OutOfMemoryError ex) {
+            // The window allocates nothing outside a call, but the JVM does when it runs code for the first time.
+            if (own != null && !own.isSent && !own.isDone) {
+                own.fail(ex);
+            }
+            scheduleRetry();
+        }
+    }
+
+    private void exchange(final Call<?> own) {
         window.receive();
         Call<?> next = queued.peek();
-        while (next != null && window.offer(next)) {
+        // A call stays in the queue if a round ends between sending and removing it.
+        while (next != null && (next.isSent || next.isDone || window.offer(next))) {
             queued.remove();
             next = queued.peek();
         }
         if (own != null && (next != null || !(own.isDirect ? window.offerDirectly(own) : window.offer(own)))) {
-            queued.add(own);
+            enqueue(own);
             next = own;
         }
         if (client.inFlight() > 0 && client.channel().isSignalled()) {
@@ -187,21 +226,31 @@ final class StoreConnection {
     private void scheduleRetry() {
         if (!isInvoker && !isRetryScheduled) {
             isRetryScheduled = true;
-            callbacks.execute(true, () -> {
-                LockSupport.parkNanos(RETRY_NS);
-                client.drive();
-                isRetryScheduled = false;
-                combine();
-            });
+            callbacks.execute(retry);
+        }
+    }
+
+    /** Before a future is handed out, so that {@link #dispatch} cannot fail. {@link #release} must follow. */
+    void reserve() {
+        if (!isInvoker) {
+            callbacks.reserve();
+        }
+    }
+
+    void release() {
+        if (!isInvoker) {
+            callbacks.release();
         }
     }
 
     /** Runs a task that may run application code, once that is safe. */
-    void dispatch(final boolean isNested, final Runnable task) {
+    void dispatch(final Callback task) {
         if (isInvoker) {
-            invokerTasks.add(task);
+            synchronized (invokerTasks) {
+                invokerTasks.add(task);
+            }
         } else {
-            callbacks.execute(isNested, task);
+            callbacks.execute(task);
         }
     }
 
@@ -218,7 +267,7 @@ final class StoreConnection {
         }
     }
 
-    /** @return false if the thread was interrupted first; the call then goes on without it. */
+    /** @return false if the thread was interrupted first; the call was sent then, and the caller must abandon it. */
     boolean awaitDone(final Call<?> call) {
         if (!isCounted(call)) {
             return idleUntilDone(call);
@@ -280,11 +329,23 @@ final class StoreConnection {
         final int inFlight = client.inFlight();
         client.drive();
         combine();
-        final boolean isIdle = inFlight == client.inFlight() && invokerTasks.isEmpty();
-        for (Runnable task = invokerTasks.poll(); task != null; task = invokerTasks.poll()) {
-            task.run();
+        boolean isIdle = inFlight == client.inFlight();
+        for (Callback task = nextInvokerTask(); task != null; task = nextInvokerTask()) {
+            isIdle = false;
+            try {
+                task.run();
+            } catch (final OutOfMemoryError ex) {
+                dispatch(task);
+                throw ex;
+            }
         }
         return isIdle ? Backoff.pause(idleCount) : 0;
+    }
+
+    private Callback nextInvokerTask() {
+        synchronized (invokerTasks) {
+            return invokerTasks.poll();
+        }
     }
 
     /** Invoker mode only. */

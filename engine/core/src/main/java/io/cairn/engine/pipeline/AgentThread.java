@@ -22,7 +22,7 @@ final class AgentThread implements Runnable {
     private final IdleStrategy idleStrategy;
     private final EngineFailure failure;
     private final int priority;
-    private Thread thread;
+    private volatile Thread thread;
     private volatile boolean stopping;
 
     /**
@@ -65,6 +65,7 @@ final class AgentThread implements Runnable {
 
     private void end() {
         try {
+            failure.awaitHeap();
             agent.onClose();
         } catch (final Throwable ex) {
             failure.report(ex);

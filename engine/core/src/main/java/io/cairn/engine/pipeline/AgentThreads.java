@@ -6,7 +6,6 @@ import org.agrona.concurrent.IdleStrategy;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
 
 /**
@@ -17,7 +16,7 @@ final class AgentThreads implements AutoCloseable {
     private final ThreadFactory threadFactory;
     private final EngineFailure failure;
     private final List<AgentThread> composed = new ArrayList<>();
-    private final List<AgentThread> started = new CopyOnWriteArrayList<>();
+    private int startedCount;
     private FailStopAgent invoked;
     private FailStopAgent lent;
 
@@ -63,7 +62,7 @@ final class AgentThreads implements AutoCloseable {
     void start() {
         for (final AgentThread thread : composed) {
             thread.start(threadFactory);
-            started.add(thread);
+            startedCount++;
         }
         if (invoked != null) {
             invoked.onStart();
@@ -72,12 +71,20 @@ final class AgentThreads implements AutoCloseable {
 
     /** @return true on one of these threads, which cannot wait for its own end. */
     boolean isCurrent() {
-        return started.stream().anyMatch(AgentThread::isCurrent);
+        for (int i = 0; i < composed.size(); i++) {
+            if (composed.get(i).isCurrent()) {
+                return true;
+            }
+        }
+        return false;
     }
 
+    /** Allocates nothing: the threads must have ended before their memory is unmapped, even if the heap is full. */
     @Override
     public void close() {
-        started.forEach(AgentThread::stop);
-        started.clear();
+        for (int i = 0; i < startedCount; i++) {
+            composed.get(i).stop();
+        }
+        startedCount = 0;
     }
 }

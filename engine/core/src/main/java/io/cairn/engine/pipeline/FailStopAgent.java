@@ -19,6 +19,8 @@ final class FailStopAgent implements Agent {
     private final EngineStatistics.AgentRole role;
     private final NanoClock clock;
     private final int timedEvery;
+    /** Allocated ahead, because the failure may be a full heap. */
+    private final AgentTerminationException termination = new AgentTerminationException("the engine has failed");
     private int untimed;
     private long cycleMaxNs;
 
@@ -51,13 +53,13 @@ final class FailStopAgent implements Agent {
     @Override
     public int doWork() {
         if (failure.isFailed()) {
-            throw new AgentTerminationException("another agent failed");
+            throw termination;
         }
         try {
             return isTimed() ? timedWork() : delegate.doWork();
         } catch (final Throwable ex) {
             failure.report(ex);
-            throw new AgentTerminationException(ex);
+            throw termination;
         }
     }
 

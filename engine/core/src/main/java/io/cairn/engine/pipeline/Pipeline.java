@@ -502,9 +502,18 @@ public final class Pipeline implements AutoCloseable {
             }
             takeLastSnapshot();
         } finally {
-            snapshotter.hurry();
-            storage.log().allocator().hurry();
-            threads.close();
+            try {
+                snapshotter.hurry();
+                storage.log().allocator().hurry();
+            } finally {
+                stop();
+            }
+        }
+    }
+
+    private void stop() {
+        threads.close();
+        try {
             if (invoked != null) {
                 combinerLock.keep();
                 invoked.onClose();
@@ -513,6 +522,7 @@ public final class Pipeline implements AutoCloseable {
             applierRequests.digests().close();
             snapshotter.abandon();
             refuseLate();
+        } finally {
             hasEnded = true;
             path.clients().signalEnd();
             RingMemory.release(path.ingress().buffer());

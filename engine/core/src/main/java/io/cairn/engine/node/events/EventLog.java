@@ -8,6 +8,7 @@ import org.slf4j.helpers.NOPLoggerFactory;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Hands the events of one node to SLF4J, in order, on a thread of its own: a logger that blocks or throws holds up that thread and nobody else. What
@@ -21,6 +22,7 @@ public final class EventLog implements AutoCloseable {
 
     private static final int QUEUE_MAX = 1024;
     private static final long PATIENCE_MS = 1000;
+    private static final long FULL_HEAP_PAUSE_NS = 10_000_000;
     private static final Event END = new Event(EventTopic.NODE, Level.DEBUG, "", null);
 
     private final String prefix;
@@ -75,6 +77,18 @@ public final class EventLog implements AutoCloseable {
     }
 
     private void run() {
+        while (true) {
+            try {
+                passOn();
+                return;
+            } catch (final OutOfMemoryError ex) {
+                // Even waiting for the queue allocates.
+                LockSupport.parkNanos(FULL_HEAP_PAUSE_NS);
+            }
+        }
+    }
+
+    private void passOn() {
         if (isUnheard()) {
             isClosed = true;
             queue.clear();

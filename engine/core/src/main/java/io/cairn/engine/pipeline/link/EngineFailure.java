@@ -8,6 +8,7 @@ import java.util.function.Consumer;
  */
 public final class EngineFailure {
     private final AtomicReference<Throwable> first = new AtomicReference<>();
+    private final HeapWait heap = new HeapWait();
     private final Consumer<Throwable> handler;
 
     /**
@@ -17,17 +18,33 @@ public final class EngineFailure {
         this.handler = handler;
     }
 
-    /** @return true for the first report. */
+    /** Never throws. @return true for the first report. */
     public boolean report(final Throwable cause) {
         if (!first.compareAndSet(null, cause)) {
             return false;
         }
+        awaitHeap();
         try {
             handler.accept(cause);
-        } catch (final RuntimeException ex) {
-            cause.addSuppressed(ex);
+        } catch (final Throwable ex) {
+            suppress(cause, ex);
         }
         return true;
+    }
+
+    private static void suppress(final Throwable cause, final Throwable other) {
+        try {
+            if (other != cause) {
+                cause.addSuppressed(other);
+            }
+        } catch (final OutOfMemoryError ex) {
+            // The cause is on record.
+        }
+    }
+
+    /** Before cleaning up: if the engine ran out of memory, waits a limited time for the heap to have room. */
+    public void awaitHeap() {
+        heap.awaitAfter(first.get());
     }
 
     /** @return the first error reported, or null while there is none. */

@@ -1,0 +1,47 @@
+package io.cairn.engine.pipeline.link;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Waits for a full heap to have room again, before work that must not fail halfway, such as a shutdown. A heap is usually full only until the
+ * request that filled it has failed. Create it ahead, because a full heap cannot load this class. Any thread.
+ */
+public final class HeapWait {
+    private static final int ROOM_BYTES = 256 << 10;
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Volatile, so that the compiler keeps the allocation. */
+    private volatile byte[] probe;
+
+    /** Loads the class. */
+    public HeapWait() {
+        // Nothing is allocated until a wait.
+    }
+
+    /** Returns once the heap has room, or after five seconds. */
+    public void await() {
+        final long startNs = System.nanoTime();
+        while (!hasRoom() && System.nanoTime() - startNs < TIMEOUT_NS) {
+            LockSupport.parkNanos(PAUSE_NS);
+        }
+    }
+
+    /** As {@link #await}, if the failure is an {@link OutOfMemoryError}; null is none. */
+    public void awaitAfter(final Throwable failure) {
+        if (failure instanceof OutOfMemoryError) {
+            await();
+        }
+    }
+
+    private boolean hasRoom() {
+        try {
+            probe = new byte[ROOM_BYTES];
+            probe = null;
+            return true;
+        } catch (final OutOfMemoryError ex) {
+            return false;
+        }
+    }
+}
