@@ -42,6 +42,8 @@ final class AgentThread implements Runnable {
         thread = threadFactory.newThread(this);
         thread.setName(agent.roleName());
         thread.setPriority(priority);
+        // Returns at once. It loads the class that stop() needs, which a full heap could not.
+        ThreadEnd.await(thread);
         thread.start();
     }
 
