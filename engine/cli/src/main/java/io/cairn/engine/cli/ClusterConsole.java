@@ -7,9 +7,12 @@ import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Role;
+import io.cairn.engine.rpc.client.ClusterConflict;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -42,16 +45,21 @@ final class ClusterConsole implements AutoCloseable {
      * @param endpoint HOST:PORT.
      * @param status   null where it did not answer.
      * @param absence  why not; empty where it did.
+     * @param properties as of {@link AdminReply#properties()}.
      */
-    record Found(int id, String endpoint, MemberStatus status, String absence) {
+    record Found(int id, String endpoint, MemberStatus status, String absence, Map<String, String> properties) {
+        static Found absent(final int id, final String endpoint, final Object reason) {
+            return new Found(id, endpoint, null, String.valueOf(reason), Map.of());
+        }
     }
 
     /**
      * What was found of the whole cluster.
      *
      * @param members by id; those whose id nobody knows come last.
+     * @param conflict says which clusters the named endpoints belong to, if to more than one; otherwise null.
      */
-    record View(List<Found> members) {
+    record View(List<Found> members, String conflict) {
         /** @return the member that leads in the highest term, or null. */
         Found leader() {
             Found leader = null;
@@ -121,29 +129,58 @@ final class ClusterConsole implements AutoCloseable {
         return Explanation.of(failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure);
     }
 
-    /** @return every member that those who answer know of, and those that were named. */
+    /**
+     * @return as {@link #survey}.
+     * @throws CliFailure if the named endpoints belong to different clusters.
+     */
     View look() {
+        final View view = survey();
+        if (view.conflict() != null) {
+            throw new CliFailure(view.conflict());
+        }
+        return view;
+    }
+
+    /** @return every member that those who answer know of, and those that were named. A member of another cluster counts as absent. */
+    View survey() {
         final Map<String, Object> answers = new LinkedHashMap<>(ask(new LinkedHashSet<>(targets), AdminRequest.of(AdminRequest.STATUS), lookNs));
-        final Map<Integer, String> known = places(answers);
-        final Set<String> others = new LinkedHashSet<>(known.values());
+        final Map<String, Long> clusterIds = new LinkedHashMap<>();
+        answers.forEach((endpoint, answer) -> clusterIds.put(endpoint, clusterIdOf(answer)));
+        clusterIds.values().removeIf(id -> id == 0);
+        final long clusterId = clusterIds.values().stream()
+            .max(Comparator.comparingInt(id -> Collections.frequency(clusterIds.values(), id))).orElse(0L);
+        excludeOtherClusters(answers, clusterId);
+        final Set<String> others = new LinkedHashSet<>(places(answers).values());
         others.removeAll(answers.keySet());
         answers.putAll(ask(others, AdminRequest.of(AdminRequest.STATUS), lookNs));
+        excludeOtherClusters(answers, clusterId);
+
         final Map<Integer, Found> byId = new TreeMap<>();
         final List<Found> nameless = new ArrayList<>();
-        places(answers).forEach((id, endpoint) -> byId.put(id, new Found(id, endpoint, null, String.valueOf(answers.get(endpoint)))));
+        places(answers).forEach((id, endpoint) -> byId.put(id, Found.absent(id, endpoint, answers.get(endpoint))));
         answers.forEach((endpoint, answer) -> {
             if (answer instanceof AdminReply reply) {
-                byId.put(reply.status().id(), new Found(reply.status().id(), endpoint, reply.status(), ""));
+                byId.put(reply.status().id(), new Found(reply.status().id(), endpoint, reply.status(), "", reply.properties()));
             }
         });
         answers.forEach((endpoint, answer) -> {
             if (!(answer instanceof AdminReply) && byId.values().stream().noneMatch(found -> endpoint.equals(found.endpoint()))) {
-                nameless.add(new Found(-1, endpoint, null, String.valueOf(answer)));
+                nameless.add(Found.absent(-1, endpoint, answer));
             }
         });
         final List<Found> members = new ArrayList<>(byId.values());
         members.addAll(nameless);
-        return new View(members);
+        return new View(members, ClusterConflict.describe(clusterIds));
+    }
+
+    private static long clusterIdOf(final Object answer) {
+        return answer instanceof AdminReply reply ? reply.status().configuration().clusterId() : 0;
+    }
+
+    private static void excludeOtherClusters(final Map<String, Object> answers, final long clusterId) {
+        answers.replaceAll((endpoint, answer) -> clusterId == 0 || clusterIdOf(answer) == 0 || clusterIdOf(answer) == clusterId ? answer :
+            endpoint + " belongs to another cluster, " + Long.toHexString(clusterIdOf(answer)) + ": stop it, and start it with an empty directory " +
+                "and without --bootstrap");
     }
 
     /** Where the newest configuration says that members are. */

@@ -35,12 +35,15 @@ final class ClusterExamination {
     }
 
     List<Finding> findings() {
-        final ClusterConsole.View view = console.look();
+        final ClusterConsole.View view = console.survey();
         final List<CompletableFuture<List<Finding>>> members = view.members().stream()
             .map(member -> CompletableFuture.supplyAsync(() -> examine(member), THREAD_EACH)).toList();
         final List<Finding> findings = new ArrayList<>();
         findings.add(buffers("socket buffers", SocketBuffers.granted(), "this machine"));
         members.forEach(member -> findings.addAll(member.join()));
+        if (view.conflict() != null) {
+            findings.add(new Finding("cluster id", "the members disagree", view.conflict()));
+        }
         if (view.absence() == null) {
             findings.add(view.leader() == null ?
                 new Finding("leader", "none", "start a majority of the members, and run this check on each to test the paths between them") :

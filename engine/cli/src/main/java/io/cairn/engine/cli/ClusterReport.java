@@ -7,9 +7,13 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 
 /**
  * The state of a cluster, for a person and for a machine.
@@ -17,7 +21,7 @@ import java.util.Map;
 final class ClusterReport {
     private static final String UNREACHABLE = "UNREACHABLE";
     private static final List<String> TITLES = List.of(
-        "id", "endpoint", "role", "term", "leader", "commit", "applied", "lag", "log", "snapshot", "faulty", "sessions", "digest");
+        "id", "endpoint", "role", "term", "leader", "commit", "applied", "lag", "log", "snapshot", "faulty", "sessions", "digest", "machine");
 
     private ClusterReport() {
     }
@@ -36,9 +40,37 @@ final class ClusterReport {
             } else {
                 put(json, member.status(), digests.get(member.id()));
             }
-            json.endObject();
+            json.put("machine", member.properties().get(AdminReply.MACHINE)).endObject();
         }
-        return json.endArray().endObject().toString();
+        json.endArray().object("differingSettings");
+        differingSettings(view).forEach((name, values) -> {
+            json.object(name);
+            values.forEach((id, value) -> json.put(Integer.toString(id), value));
+            json.endObject();
+        });
+        return json.endObject().endObject().toString();
+    }
+
+    /** @return by setting, then by member id: the values of the settings that are not equal on all members that report them. */
+    private static Map<String, Map<Integer, String>> differingSettings(final ClusterConsole.View view) {
+        final Map<String, Map<Integer, String>> settings = new TreeMap<>();
+        for (final ClusterConsole.Found member : view.members()) {
+            member.properties().forEach((name, value) -> {
+                if (name.startsWith(AdminReply.SETTING)) {
+                    settings.computeIfAbsent(name.substring(AdminReply.SETTING.length()), any -> new TreeMap<>()).put(member.id(), value);
+                }
+            });
+        }
+        settings.values().removeIf(values -> Set.copyOf(values.values()).size() == 1);
+        return settings;
+    }
+
+    private static String difference(final String name, final Map<Integer, String> values) {
+        final Map<String, List<Integer>> members = new LinkedHashMap<>();
+        values.forEach((id, value) -> members.computeIfAbsent(value.isEmpty() ? "unset" : value, any -> new ArrayList<>()).add(id));
+        final StringJoiner line = new StringJoiner(", ", "setting " + name + " differs: ", "\n");
+        members.forEach((value, ids) -> line.add(value + " on " + ids));
+        return line.toString();
     }
 
     private static void put(final Json json, final MemberStatus status, final AdminReply digest) {
@@ -85,7 +117,7 @@ final class ClusterReport {
         final MemberStatus status = member.status();
         if (status == null) {
             final String id = member.id() < 0 ? "?" : Integer.toString(member.id());
-            return List.of(id, member.endpoint(), UNREACHABLE, "", "", "", "", "", "", "", "", "", "");
+            return List.of(id, member.endpoint(), UNREACHABLE, "", "", "", "", "", "", "", "", "", "", "");
         }
         return List.of(
             Integer.toString(status.id()),
@@ -100,7 +132,8 @@ final class ClusterReport {
             status.snapshotIndex() == 0 ? "-" : Long.toString(status.snapshotIndex()),
             Integer.toString(status.faultyRanges()),
             Long.toString(status.sessions()),
-            digest == null ? "-" : String.format("%016x@%d", digest.digest(), digest.index()));
+            digest == null ? "-" : String.format("%016x@%d", digest.digest(), digest.index()),
+            member.properties().getOrDefault(AdminReply.MACHINE, "-"));
     }
 
     private static String transfers(final int id, final TransferCounts counts) {
@@ -125,6 +158,7 @@ final class ClusterReport {
             text.append("cluster ").append(configuration.clusterId() == 0 ? "not founded" : Long.toHexString(configuration.clusterId()))
                 .append(": ").append(membership).append('\n');
         }
+        differingSettings(view).forEach((name, values) -> text.append(difference(name, values)));
         for (final ClusterConsole.Found member : view.members()) {
             if (member.status() != null) {
                 text.append(transfers(member.id(), member.status().transfers()));

@@ -19,9 +19,15 @@ import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
  * Requests and replies as bytes (schema {@code admin-messages.xml}) and back. Rare, so everything is made anew.
@@ -41,7 +47,7 @@ public final class AdminCodec {
             .force((short)(request.force() ? 1 : 0));
         final AdminRequestEncoder.EditsEncoder edits = encoder.editsCount(request.edits().size());
         for (final AdminRequest.Edit edit : request.edits()) {
-            final byte[] endpoint = edit.endpoint().getBytes(StandardCharsets.UTF_8);
+            final byte[] endpoint = edit.endpoint().getBytes(UTF_8);
             edits.next().id(edit.id()).action((short)edit.action()).putEndpoint(endpoint, 0, endpoint.length);
         }
         return AdminFrames.copy(buffer, encoder.limit());
@@ -113,7 +119,32 @@ public final class AdminCodec {
             .putConfiguration(configuration, 0, configuration.length)
             .putText(text, 0, text.length);
         buffer.putByte(encoder.limit(), (byte)level);
-        return AdminFrames.copy(buffer, encoder.limit() + (level == FeatureLevel.BASE ? 0 : 1));
+        if (reply.properties().isEmpty()) {
+            return AdminFrames.copy(buffer, encoder.limit() + (level == FeatureLevel.BASE ? 0 : 1));
+        }
+        return AdminFrames.copy(buffer, putProperties(buffer, encoder.limit() + 1, reply.properties()));
+    }
+
+    /** Properties follow the level, where older clients do not look: an i32 count, then each name and value as i32 length and UTF-8. */
+    private static int putProperties(final ExpandableArrayBuffer buffer, final int offset, final Map<String, String> properties) {
+        buffer.putInt(offset, properties.size(), LITTLE_ENDIAN);
+        int at = offset + Integer.BYTES;
+        for (final Map.Entry<String, String> property : properties.entrySet()) {
+            at += buffer.putStringUtf8(at, property.getKey(), LITTLE_ENDIAN);
+            at += buffer.putStringUtf8(at, property.getValue(), LITTLE_ENDIAN);
+        }
+        return at;
+    }
+
+    private static Map<String, String> properties(final byte[] payload, final int offset) {
+        final Map<String, String> properties = new TreeMap<>();
+        if (offset < payload.length) {
+            final ByteBuffer rest = ByteBuffer.wrap(payload, offset, payload.length - offset).order(LITTLE_ENDIAN);
+            for (int count = AdminFrames.length(rest); count > 0; count--) {
+                properties.put(new String(AdminFrames.bytes(rest), UTF_8), new String(AdminFrames.bytes(rest), UTF_8));
+            }
+        }
+        return Collections.unmodifiableMap(properties);
     }
 
     /** @return the reply; null where the bytes are none. */
@@ -126,7 +157,7 @@ public final class AdminCodec {
             decoder.getConfiguration(configuration, 0, configuration.length);
             final byte[] text = new byte[decoder.textLength()];
             decoder.getText(text, 0, text.length);
-            final String said = new String(text, StandardCharsets.UTF_8);
+            final String said = new String(text, UTF_8);
             final int level = decoder.limit() < payload.length ? payload[decoder.limit()] & 0xFF : FeatureLevel.BASE;
             final MemberStatus status = new MemberStatus(
                 decoder.member(),
@@ -146,7 +177,7 @@ public final class AdminCodec {
                     decoder.snapshotsInstalled(), decoder.incrementsInstalled()),
                 ConfigurationCodec.decode(configuration).withFeatureLevel(level),
                 said);
-            return new AdminReply(decoder.code(), status, decoder.index(), decoder.digest(), said);
+            return new AdminReply(decoder.code(), status, decoder.index(), decoder.digest(), said, properties(payload, decoder.limit() + 1));
         });
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.engine.codec.admin.AdminRequestDecoder;
 import io.cairn.engine.codec.admin.MessageHeaderDecoder;
 import org.agrona.DirectBuffer;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
@@ -46,6 +47,22 @@ public final class AdminFrames {
     public static byte[] copy(final DirectBuffer buffer, final int length) {
         final byte[] bytes = new byte[length];
         buffer.getBytes(0, bytes);
+        return bytes;
+    }
+
+    /** Reads an i32 length or count, which cannot exceed the bytes that follow it. For use within {@link #decode}. */
+    static int length(final ByteBuffer rest) {
+        final int length = rest.remaining() < Integer.BYTES ? -1 : rest.getInt();
+        if (length < 0 || length > rest.remaining()) {
+            throw new IllegalArgumentException("a length points past the end of the message");
+        }
+        return length;
+    }
+
+    /** Reads a {@link #length} and that many bytes. */
+    static byte[] bytes(final ByteBuffer rest) {
+        final byte[] bytes = new byte[length(rest)];
+        rest.get(bytes);
         return bytes;
     }
 

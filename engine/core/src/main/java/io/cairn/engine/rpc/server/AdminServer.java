@@ -18,6 +18,7 @@ import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -33,8 +34,15 @@ public record AdminServer(
     CompactionService compactions,
     DigestService digests,
     ChangeService changes,
-    VersionService versions) implements AdminHandler, AutoCloseable {
+    VersionService versions,
+    Supplier<Map<String, String>> properties) implements AdminHandler, AutoCloseable {
     private static final String NOT_LEADER = "this member does not lead";
+
+    public AdminServer(
+        final MemberControl control, final Supplier<CompletableFuture<SnapshotManifest>> snapshots, final CompactionService compactions,
+        final DigestService digests, final ChangeService changes, final VersionService versions) {
+        this(control, snapshots, compactions, digests, changes, versions, Map::of);
+    }
 
     @Override
     public void onRequest(final DirectBuffer buffer, final int offset, final int length, final Answer answer) {
@@ -58,7 +66,8 @@ public record AdminServer(
     private void administer(final AdminRequest request, final Answer answer) {
         final MemberStatus status = control.status();
         switch (request == null ? 0 : request.operation()) {
-            case AdminRequest.STATUS -> reply(answer, AdminReply.OK, status, 0, 0, status.notice());
+            case AdminRequest.STATUS ->
+                answer.complete(AdminCodec.encode(new AdminReply(AdminReply.OK, status, 0, 0, status.notice(), properties.get())));
             case AdminRequest.MARK -> control.mark(index ->
                 reply(answer, index < 0 ? AdminReply.NOT_LEADER : AdminReply.OK, status, index, 0, index < 0 ? NOT_LEADER : ""));
             case AdminRequest.DIGEST -> control.digests().ask(

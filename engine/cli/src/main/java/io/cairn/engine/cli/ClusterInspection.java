@@ -1,0 +1,89 @@
+package io.cairn.engine.cli;
+
+import io.cairn.engine.admin.AdminReply;
+import io.cairn.engine.raft.Membership;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** {@code cairn cluster status} and {@code cairn cluster digest}. One thread. */
+final class ClusterInspection {
+    /** A digest reads the whole state, so a status includes it only if that takes no noticeable time. */
+    private static final long DIGESTED_BYTES_MAX = 16 << 20;
+
+    private final ClusterConsole console;
+    private final CairnCommand root;
+
+    ClusterInspection(final ClusterConsole console, final CairnCommand root) {
+        this.console = console;
+        this.root = root;
+    }
+
+    /** @param wantsDigests whatever the size of the state. */
+    void status(final boolean wantsDigests) {
+        ClusterConsole.View view = console.survey();
+        Map<Integer, AdminReply> digests = Map.of();
+        if (view.conflict() == null && view.leader() != null && (wantsDigests || isStateSmall(view))) {
+            digests = console.digestsInPassing(view);
+            // The indices that are shown must not be older than the digests.
+            view = console.survey();
+        }
+        if (root.isJson()) {
+            root.console().answer(ClusterReport.json(view, digests));
+        } else {
+            root.console().out().print(ClusterReport.text(view, digests));
+        }
+        if (view.conflict() != null) {
+            throw new CliFailure(view.conflict());
+        }
+        requireAnswer(view);
+    }
+
+    /** The size is unknown on a member of an older release, and for a custom machine, which may have state outside its tables. */
+    private static boolean isStateSmall(final ClusterConsole.View view) {
+        return view.members().stream().filter(member -> member.status() != null).map(ClusterConsole.Found::properties).allMatch(properties ->
+            MachineOptions.KEY_VALUE.equals(properties.get(AdminReply.MACHINE)) &&
+                Long.parseLong(properties.get(AdminReply.STATE_BYTES)) <= DIGESTED_BYTES_MAX);
+    }
+
+    private static void requireAnswer(final ClusterConsole.View view) {
+        if (view.absence() != null) {
+            throw new CliFailure("no member answers: " + view.absence());
+        }
+    }
+
+    /** Succeeds only if every member of the configuration has returned the same digest. */
+    void digest() {
+        final ClusterConsole.View view = console.look();
+        requireAnswer(view);
+        if (view.leader() == null) {
+            throw new CliFailure("no leader is available to choose the entry for the digests: cairn cluster status shows who is missing");
+        }
+        final Membership membership = view.configuration().membership();
+        final Map<Integer, AdminReply> digests = console.digests(view);
+        if (root.isJson()) {
+            root.console().answer(ClusterReport.json(view, digests));
+        } else {
+            digests.forEach((id, reply) -> root.console().answer(
+                "member=" + id + " index=" + reply.index() + " digest=" + String.format("%016x", reply.digest())));
+        }
+        if (digests.values().stream().map(AdminReply::digest).distinct().count() > 1) {
+            throw new CliFailure(areComparable(view) ?
+                "the digests differ: members do not have the same state; stop them and keep their directories" :
+                "the digests differ, but members of an older release leave out the tables of a custom machine: finish the upgrade and compare again");
+        }
+        final List<Integer> missing = IntStream.range(0, Membership.MEMBERS_MAX)
+            .filter(id -> membership.isMember(id) && !digests.containsKey(id)).boxed().toList();
+        if (!missing.isEmpty()) {
+            throw new CliFailure("no digest from " + (missing.size() == 1 ? "member " + missing.get(0) : "members " + missing) +
+                ", so the comparison is incomplete: see cairn cluster status, or raise --timeout for a large state");
+        }
+    }
+
+    private static boolean areComparable(final ClusterConsole.View view) {
+        final List<String> machines = view.members().stream().filter(member -> member.status() != null)
+            .map(member -> member.properties().getOrDefault(AdminReply.MACHINE, "")).toList();
+        return !machines.contains("") || machines.stream().allMatch(name -> name.isEmpty() || MachineOptions.KEY_VALUE.equals(name));
+    }
+}

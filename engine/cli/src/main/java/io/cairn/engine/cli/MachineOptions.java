@@ -1,0 +1,66 @@
+package io.cairn.engine.cli;
+
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.node.storage.StoredMachine;
+import io.cairn.fsm.StateMachine;
+import io.cairn.wal.io.MappedStorageIo;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+
+/** {@code --machine}, {@code --class-path} and {@code --machine-name}, for the commands that run the state machine of a data directory. */
+final class MachineOptions {
+    /** Name of the built-in machine. */
+    static final String KEY_VALUE = "key-value";
+
+    @Option(names = "--machine", paramLabel = "CLASS",
+        description = "A class that implements io.cairn.fsm.StateMachine, or a Supplier of one (default: the built-in key-value machine).")
+    String className;
+
+    @Option(names = "--class-path", paramLabel = "JARS", description = "Class path of that class: jars and directories, separated as for java -cp.")
+    String classPath;
+
+    @Option(names = "--machine-name", paramLabel = "NAME",
+        description = "Name of that machine, as in EngineContext.stateMachine; a directory of another is refused (default: the name that the "
+            + "directory has, or for a new one the class's simple name).")
+    String name;
+
+    /** @return the name of one of these options that the command line has, or null. */
+    String firstGiven() {
+        return className != null ? "--machine" : classPath != null ? "--class-path" : name != null ? "--machine-name" : null;
+    }
+
+    void check(final CommandLine command) {
+        if (className == null && firstGiven() != null) {
+            throw new ParameterException(command, firstGiven() + " is for a custom state machine: name it with --machine");
+        }
+    }
+
+    /** @return the context of an engine that runs this machine in the directory. */
+    EngineContext context(final Path dir, final ConfigurationOptions configuration) {
+        final EngineContext context = configuration.context(dir);
+        final String stored = storedName(dir, configuration);
+        if (className == null && stored != null) {
+            throw new CliFailure(
+                "the directory " + dir + " belongs to the state machine '" + stored + "': name its class with --machine and --class-path");
+        }
+        if (className == null) {
+            return context;
+        }
+        final Supplier<StateMachine> supplier = MachineClass.of(className, classPath);
+        return context.stateMachine(name != null ? name : stored != null ? stored : className.replaceFirst(".*[.$]", ""), supplier);
+    }
+
+    /** @return null unless the directory belongs to a custom machine. */
+    private static String storedName(final Path dir, final ConfigurationOptions configuration) {
+        final Path snapshots = configuration.conclude().directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
+        final String stored = Files.isDirectory(dir) ? StoredMachine.nameOf(new MappedStorageIo(), dir, snapshots) : null;
+        return KEY_VALUE.equals(stored) ? null : stored;
+    }
+}

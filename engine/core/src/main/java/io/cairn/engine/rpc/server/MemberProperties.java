@@ -1,0 +1,76 @@
+package io.cairn.engine.rpc.server;
+
+import io.cairn.engine.admin.AdminReply;
+import io.cairn.engine.config.ConfigKey;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ValueType;
+import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.pipeline.link.PipelineCounts;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * The {@linkplain AdminReply#properties() properties} that a member reports with its status. Reads neither the state nor the disk. Owner: the
+ * Sequencer's thread.
+ */
+public final class MemberProperties implements Supplier<Map<String, String>> {
+    private static final String[] SIZE_UNITS = {"", "k", "m", "g"};
+    private static final String[] DURATION_UNITS = {"ns", "us", "ms", "s"};
+
+    private final NodeStorage storage;
+    private final EffectiveConfiguration configuration;
+    private final PipelineCounts counts;
+
+    public MemberProperties(final NodeStorage storage, final EffectiveConfiguration configuration, final PipelineCounts counts) {
+        this.storage = storage;
+        this.configuration = configuration;
+        this.counts = counts;
+    }
+
+    @Override
+    public Map<String, String> get() {
+        final Map<String, String> properties = new TreeMap<>();
+        properties.put(AdminReply.MACHINE, storage.machineName());
+        properties.put(AdminReply.STATE_BYTES, Long.toString(counts.livePages.get() * storage.state().tables().arena().pageSize()));
+        for (final ConfigKey key : ConfigKeys.all()) {
+            if (!isLocal(key)) {
+                properties.put(AdminReply.SETTING + key.name(), canonical(key));
+            }
+        }
+        return properties;
+    }
+
+    /** Paths, addresses and ports are expected to differ between members. */
+    private static boolean isLocal(final ConfigKey key) {
+        return key == ConfigKeys.PROMETHEUS_PORT || key.type() == ValueType.TEXT && key != ConfigKeys.CLUSTER_PREFERRED_LEADERS;
+    }
+
+    /** One spelling for each value, so that 1s does not differ from 1000ms. */
+    private String canonical(final ConfigKey key) {
+        final String written = configuration.text(key).strip().toLowerCase(Locale.ROOT);
+        if (written.isEmpty() || !Character.isDigit(written.charAt(0))) {
+            return written;
+        }
+        return switch (key.type()) {
+            case SIZE -> withUnit(configuration.sizeBytes(key), 1_024, SIZE_UNITS);
+            case DURATION -> withUnit(configuration.durationNs(key), 1_000, DURATION_UNITS);
+            case INTEGER -> Long.toString(configuration.integer(key));
+            case DECIMAL -> Double.toString(configuration.decimal(key));
+            default -> written.replace(" ", "");
+        };
+    }
+
+    private static String withUnit(final long value, final int step, final String[] units) {
+        long rest = value;
+        int unit = 0;
+        while (rest != 0 && rest % step == 0 && unit < units.length - 1) {
+            rest /= step;
+            unit++;
+        }
+        return rest == 0 ? "0" : rest + units[unit];
+    }
+}
