@@ -5,6 +5,7 @@ import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.node.storage.History;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.node.storage.StoredMachine;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
@@ -54,7 +55,7 @@ public final class ClusterRecovery {
     /**
      * Look at a directory that nobody runs.
      *
-     * @param context  where it is and how its log is laid out; used up by this call.
+     * @param context  where it is and how its log is laid out; it need not name the state machine. Used up by this call.
      * @param memberId that it is to have from now on; −1 for the one it had, where the directory knows.
      * @return what may be done with it.
      * @throws EngineException when it is no member's, or its log is damaged.
@@ -62,7 +63,19 @@ public final class ClusterRecovery {
     public static ClusterRecovery examine(final EngineContext context, final int memberId) {
         JvmFlags.check();
         final ClusterContext cluster = new ClusterContext().memberId(Math.max(0, memberId)).member(Math.max(0, memberId), "127.0.0.1:1");
-        return new ClusterRecovery(context.cluster(cluster).conclude(), memberId);
+        return new ClusterRecovery(withStoredMachine(context.cluster(cluster).conclude()), memberId);
+    }
+
+    /** A recovery applies no entry, so it needs only the name of a custom machine, which the directory has. */
+    private static NodeSettings withStoredMachine(final NodeSettings given) {
+        final String name = StoredMachine.nameOf(given.storageIo(), given.dataDirectory(), NodeStorage.snapshotDirectory(given));
+        if (name == null || name.equals(given.stateMachineName()) || given.stateMachineSupplier() != NodeSettings.KEY_VALUE_MACHINE) {
+            return given;
+        }
+        return new NodeSettings(
+            given.dataDirectory(), given.configuration(), name, StoredMachine::placeholder, given.storageIo(), given.epochClock(), given.nanoClock(),
+            given.threadFactory(), given.failureHandler(), given.backgroundThreads(), given.scheduleSeed(), given.slowAgent(), given.newClusterId(),
+            given.member());
     }
 
     private static ClusterConfiguration configuration(final NodeStorage storage) {

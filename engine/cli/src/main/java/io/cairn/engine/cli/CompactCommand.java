@@ -51,6 +51,9 @@ final class CompactCommand implements Runnable {
     @Mixin
     private ConfigurationOptions configuration;
 
+    @Mixin
+    private MachineOptions machine;
+
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...", description = "Cluster members instead of DIR; the others are discovered.")
     private String cluster;
 
@@ -69,7 +72,11 @@ final class CompactCommand implements Runnable {
         if (cluster != null && configuration.firstGiven() != null) {
             throw new ParameterException(spec.commandLine(), "--profile, --config and --set are for a data directory: members have their own");
         }
+        if (cluster != null && machine.firstGiven() != null) {
+            throw new ParameterException(spec.commandLine(), machine.firstGiven() + " is for a data directory: members run their own state machine");
+        }
         if (cluster == null) {
+            machine.check(spec.commandLine());
             connection.refuseIfGiven(spec.commandLine());
             compactDirectory(DirectoryArgument.of(spec, dataDir, words).directory());
         } else {
@@ -79,7 +86,7 @@ final class CompactCommand implements Runnable {
 
     private void compactDirectory(final Path dir) {
         final CompactionStatus result;
-        try (KvNode node = KvNode.open(dir, configuration, 0, KvNode.Purpose.READ, root.console())) {
+        try (KvNode node = KvNode.open(dir, configuration, machine, root.console())) {
             result = await(node);
         }
         root.console().answer(root.isJson() ?

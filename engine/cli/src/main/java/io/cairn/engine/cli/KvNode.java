@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.config.ConfigException;
@@ -49,8 +50,23 @@ final class KvNode implements KvTarget {
 
     /** @param timeoutNs how long an answer may take. */
     static KvNode open(final Path dir, final ConfigurationOptions configuration, final long timeoutNs, final Purpose purpose, final Console console) {
+        return open(dir, configuration, () -> configuration.context(dir), timeoutNs, purpose, console);
+    }
+
+    /** Opens an existing directory of any state machine, to snapshot or compact it. */
+    static KvNode open(final Path dir, final ConfigurationOptions configuration, final MachineOptions machine, final Console console) {
+        return open(dir, configuration, () -> machine.context(dir, configuration), 0, Purpose.READ, console);
+    }
+
+    private static KvNode open(
+        final Path dir,
+        final ConfigurationOptions configuration,
+        final Supplier<EngineContext> context,
+        final long timeoutNs,
+        final Purpose purpose,
+        final Console console) {
         checkDirectory(dir, conclude(configuration::conclude).directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY)), purpose);
-        final StorageEngine engine = conclude(() -> StorageEngine.launch(configuration.context(dir)));
+        final StorageEngine engine = conclude(() -> StorageEngine.launch(context.get()));
         engine.warnings().forEach(warning -> console.err().println("cairn: warning: " + Explanation.oneLine(warning)));
         // The other fallbacks cost only speed, which is not worth a line for every command.
         Fallbacks.taken().stream().filter(fallback -> Fallbacks.NATIVE_CODE.equals(fallback.name()))

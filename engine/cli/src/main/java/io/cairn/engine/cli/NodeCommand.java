@@ -36,12 +36,13 @@ import java.util.concurrent.TimeUnit;
         "Prints READY id=N client=HOST:PORT pid=P once clients are accepted, whether a leader is known or not. PORT is the first",
         "of ten that the member uses. A new cluster: start every member with the same list and --bootstrap. A new member, or one",
         "whose disk was lost: start it without --bootstrap, and the cluster adds it. A file given with --config may hold every flag as",
-        "node.id, node.members, node.data-dir, node.bootstrap, node.profile, node.secret-file, node.log-level, beside the keys of",
-        "cairn profile. Events are logged to standard error, one per line with time, level and logger."
+        "node.id, node.members, node.data-dir, node.bootstrap, node.profile, node.secret-file, node.log-level, node.machine,",
+        "node.class-path, node.machine-name, beside the keys of cairn profile.",
+        "Events are logged to standard error, one per line with time, level and logger."
     })
 final class NodeCommand implements Runnable {
-    private static final Set<String> FILE_KEYS =
-        new TreeSet<>(List.of("id", "members", "data-dir", "bootstrap", "profile", "secret-file", "log-level"));
+    private static final Set<String> FILE_KEYS = new TreeSet<>(
+        List.of("id", "members", "data-dir", "bootstrap", "profile", "secret-file", "log-level", "machine", "class-path", "machine-name"));
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LOCAL_PORTS = 10;
     private static final String LOOPBACK = "127.0.0.1:";
@@ -67,6 +68,9 @@ final class NodeCommand implements Runnable {
 
     @Mixin
     private ConfigurationOptions configuration;
+
+    @Mixin
+    private MachineOptions machine;
 
     @Option(names = "--secret-file", paramLabel = "FILE",
         description = "File with the secret that clients and members authenticate with; the same for all.")
@@ -98,6 +102,7 @@ final class NodeCommand implements Runnable {
             readFile();
         }
         EventLines.show(logLevel);
+        machine.check(spec.commandLine());
         if (dataDir == null) {
             throw refused("name the data directory with --data-dir");
         }
@@ -132,6 +137,9 @@ final class NodeCommand implements Runnable {
         configuration.profile = configuration.profile == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "profile") : configuration.profile;
         dataDir = otherwise(dataDir, file, "data-dir");
         secretFile = otherwise(secretFile, file, "secret-file");
+        machine.className = machine.className == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "machine") : machine.className;
+        machine.classPath = machine.classPath == null ? file.text(ConfigurationBuilder.NODE_PREFIX + "class-path") : machine.classPath;
+        machine.name = machine.name == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "machine-name") : machine.name;
         final String bootstraps = file.word(ConfigurationBuilder.NODE_PREFIX + "bootstrap");
         if (bootstraps != null && !"true".equalsIgnoreCase(bootstraps) && !"false".equalsIgnoreCase(bootstraps)) {
             throw new CliFailure("configuration file " + configuration.file + ": node.bootstrap=" + bootstraps + " is not true, false");
@@ -215,7 +223,9 @@ final class NodeCommand implements Runnable {
             }
             final String cluster = String.join(",", list.values());
             root.console().err().println("cairn: in another terminal: cairn cluster status --cluster " + cluster);
-            root.console().err().println("cairn: in another terminal: cairn kv --cluster " + cluster + " put KEY VALUE");
+            if (machine.className == null) {
+                root.console().err().println("cairn: in another terminal: cairn kv --cluster " + cluster + " put KEY VALUE");
+            }
             root.console().err().println("cairn: stop this cluster with Ctrl-C; a restart resumes from the data in " + dataDir);
             watch.untilInterrupted();
         }
@@ -227,7 +237,7 @@ final class NodeCommand implements Runnable {
         if (secretFile != null) {
             cluster.authenticator(SharedSecret.ofFile(secretFile));
         }
-        return KvNode.conclude(() -> StorageEngine.launch(configuration.context(directory).cluster(cluster)));
+        return KvNode.conclude(() -> StorageEngine.launch(machine.context(directory, configuration).cluster(cluster)));
     }
 
     /** Keeps members running, and closes them. One thread. */

@@ -175,10 +175,12 @@ final class SnapshotGroup {
             "The next start restores it and applies only the log after it."})
     void take(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory.") final List<String> words,
-        @Mixin final ConfigurationOptions configuration) {
+        @Mixin final ConfigurationOptions configuration,
+        @Mixin final MachineOptions machine) {
+        machine.check(subcommand("take").commandLine());
         final Path dir = DirectoryArgument.of(subcommand("take"), dataDir, words).directory();
         final SnapshotManifest manifest;
-        try (KvNode node = KvNode.open(dir, configuration, 0, KvNode.Purpose.READ, root.console())) {
+        try (KvNode node = KvNode.open(dir, configuration, machine, root.console())) {
             final CompletableFuture<SnapshotManifest> taken = node.engine().takeSnapshot();
             final IdleStrategy backoff = KvTarget.newIdleStrategy();
             while (!taken.isDone() && node.engine().isServing()) {
