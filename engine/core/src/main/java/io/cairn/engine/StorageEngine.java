@@ -38,6 +38,7 @@ import io.cairn.engine.rpc.server.AdminServer;
 import io.cairn.engine.rpc.server.ChangeService;
 import io.cairn.engine.rpc.server.CompactionService;
 import io.cairn.engine.rpc.server.DigestService;
+import io.cairn.engine.rpc.server.MemberProperties;
 import io.cairn.engine.rpc.server.VersionService;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
@@ -150,7 +151,8 @@ public final class StorageEngine implements AutoCloseable {
             new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, pipeline::isLeader),
             new ChangeService(storage.log()::newCursor, pipeline.positions(), EngineContext.KEY_VALUE.equals(storage.machineName()),
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
-            new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex));
+            new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
+            new MemberProperties(storage, configuration, pipeline.counts()));
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null);
         shutdown = new AutoCloseable[] {
