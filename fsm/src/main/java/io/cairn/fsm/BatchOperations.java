@@ -37,6 +37,7 @@ final class BatchOperations {
      * @param reply takes the status and, where a condition failed, its position.
      */
     void apply(final BatchReader batch, final LogEntry entry, final Reply reply) {
+        batch.timestampMs(entry.timestampMs());
         if (!knowsTables(batch)) {
             reply.only(ApplyStatus.UNKNOWN_TABLE);
             return;
@@ -132,6 +133,9 @@ final class BatchOperations {
         final BTree tree = tables.tree(batch.tableId());
         if (batch.kind() == ABSENT || batch.kind() == PRESENT) {
             return operations.isPresent(tree, batch.key(), timestampMs) == (batch.kind() == PRESENT);
+        }
+        if (batch.kind() == BatchReader.EQUAL_WITH_EXPIRY) {
+            return operations.isEqual(tree, batch.key(), batch.value(), timestampMs) && operations.expiresAt(tree, batch.key(), batch.number());
         }
         return operations.isEqual(tree, batch.key(), batch.value(), timestampMs) == (batch.kind() == EQUAL);
     }

@@ -13,11 +13,13 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  */
 final class BatchReader {
     static final int COUNT = ConditionType.COUNT.value();
+    static final int EQUAL_WITH_EXPIRY = ConditionType.EQUAL_WITH_EXPIRY.value();
     static final int PUT = OperationType.PUT.value();
     static final int DELETE = OperationType.DELETE.value();
     static final int INCREMENT = OperationType.INCREMENT.value();
     static final int DELETE_RANGE = OperationType.DELETE_RANGE.value();
 
+    private static final int PUT_UNTIL = OperationType.PUT_UNTIL.value();
     private static final int CONDITION_BLOCK = BatchDecoder.ConditionsDecoder.sbeBlockLength();
     private static final int OPERATION_BLOCK = BatchDecoder.OperationsDecoder.sbeBlockLength();
 
@@ -36,6 +38,9 @@ final class BatchReader {
     private int tableId;
     private int kind;
     private long number;
+    private long timestampMs;
+    private boolean isPutUntil;
+    private boolean hasExpiryTimes;
     private int countConditions;
     private int increments;
     private int rangeDeletes;
@@ -58,6 +63,8 @@ final class BatchReader {
     int check(final DirectBuffer buffer, final int offset, final int end, final int valueBytesMax) {
         this.buffer = buffer;
         this.end = end;
+        timestampMs = 0;
+        hasExpiryTimes = false;
         reader.wrap(buffer, offset, end);
         final int conditionsHeader = reader.block(GroupSizeEncodingDecoder.ENCODED_LENGTH);
         if (conditionsHeader < 0) {
@@ -79,6 +86,11 @@ final class BatchReader {
         operationsOffset = reader.limit();
         final int operationsStatus = checkOperations(valueBytesMax);
         return operationsStatus < 0 ? operationsStatus : reader.limit();
+    }
+
+    /** Sets the log time of the batch's entry. A put with an expiry time is read as the equivalent put or delete at this time, by default 0. */
+    void timestampMs(final long value) {
+        timestampMs = value;
     }
 
     int conditions() {
@@ -113,11 +125,11 @@ final class BatchReader {
         }
         tableId = buffer.getInt(block + BatchDecoder.ConditionsDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         kind = buffer.getByte(block + BatchDecoder.ConditionsDecoder.kindEncodingOffset()) & 0xFF;
-        return reader.next(key) && reader.next(value) && (kind != COUNT || splitCount());
+        return reader.next(key) && reader.next(value) && (kind != COUNT && kind != EQUAL_WITH_EXPIRY || splitNumber());
     }
 
-    /** Leaves the end of the range in {@link #value()}. */
-    private boolean splitCount() {
+    /** Leaves the end of the range, or the expected value, in {@link #value()}. */
+    private boolean splitNumber() {
         if (value.length() < Long.BYTES) {
             return false;
         }
@@ -134,6 +146,11 @@ final class BatchReader {
         tableId = buffer.getInt(block + BatchDecoder.OperationsDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         kind = buffer.getByte(block + BatchDecoder.OperationsDecoder.kindEncodingOffset()) & 0xFF;
         number = buffer.getLong(block + BatchDecoder.OperationsDecoder.ttlMsEncodingOffset(), LITTLE_ENDIAN);
+        isPutUntil = kind == PUT_UNTIL;
+        if (isPutUntil) {
+            kind = number > timestampMs ? PUT : DELETE;
+            number = number == Long.MAX_VALUE ? 0 : number - timestampMs;
+        }
         return reader.next(key) && reader.next(value);
     }
 
@@ -145,9 +162,19 @@ final class BatchReader {
         return kind;
     }
 
-    /** @return time to live of a put, delta of an increment, or expected keys of a count condition. */
+    /** @return time to live of a put, delta of an increment, expected keys of a count condition, or expected expiry time. */
     long number() {
         return number;
+    }
+
+    /** @return whether the current operation was encoded with an expiry time. */
+    boolean isPutUntil() {
+        return isPutUntil;
+    }
+
+    /** @return whether a condition or an operation has an expiry time. */
+    boolean hasExpiryTimes() {
+        return hasExpiryTimes;
     }
 
     boolean hasCountConditions() {
@@ -188,13 +215,14 @@ final class BatchReader {
         countConditions = 0;
         long countedKeys = 0;
         for (int i = 0; i < conditions; i++) {
-            if (!nextCondition() || kind > COUNT) {
+            if (!nextCondition() || kind > EQUAL_WITH_EXPIRY) {
                 return ApplyStatus.MALFORMED;
             }
             final int status = kind == COUNT ? checkBounds() : checkKeyAndValue(valueBytesMax);
             if (status < 0) {
                 return status;
             }
+            hasExpiryTimes |= kind == EQUAL_WITH_EXPIRY;
             if (kind == COUNT) {
                 countConditions++;
                 countedKeys += Math.min(number, Integer.MAX_VALUE);
@@ -223,6 +251,7 @@ final class BatchReader {
             if (status < 0) {
                 return status;
             }
+            hasExpiryTimes |= isPutUntil;
             increments += kind == INCREMENT ? 1 : 0;
             rangeDeletes += kind == DELETE_RANGE ? 1 : 0;
             if (kind == PUT && number > 0) {

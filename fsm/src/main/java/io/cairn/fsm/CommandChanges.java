@@ -34,7 +34,9 @@ public final class CommandChanges {
         /** A table is gone with all that was in it; {@link #key()} is its name. */
         DROP_TABLE,
         /** The key was removed because its time to live had passed. Only from {@link #wrap(Bytes, Bytes)}. */
-        EXPIRE
+        EXPIRE,
+        /** As {@link #PUT}, but {@link #number()} is the log time of the expiry. Only in logged commands: a stream of effects has a PUT instead. */
+        PUT_UNTIL
     }
 
     /** Where no table is meant, or any. */
@@ -167,15 +169,15 @@ public final class CommandChanges {
         final BatchReader batch = reader.batch();
         batch.nextOperation();
         kind = switch (OperationType.get((short)batch.kind())) {
-            case PUT -> Kind.PUT;
+            case PUT -> batch.isPutUntil() && batch.number() != 0 ? Kind.PUT_UNTIL : Kind.PUT;
             case INCREMENT -> Kind.INCREMENT;
             case DELETE_RANGE -> Kind.DELETE_RANGE;
             default -> Kind.DELETE;
         };
         tableId = batch.tableId();
         key = batch.key();
-        value = kind == Kind.PUT || kind == Kind.DELETE_RANGE ? batch.value() : none;
-        number = kind == Kind.PUT || kind == Kind.INCREMENT ? batch.number() : 0;
+        value = kind == Kind.DELETE || kind == Kind.INCREMENT ? none : batch.value();
+        number = kind == Kind.DELETE || kind == Kind.DELETE_RANGE ? 0 : batch.number();
     }
 
     /**

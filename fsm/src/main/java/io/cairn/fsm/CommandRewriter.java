@@ -32,6 +32,20 @@ public final class CommandRewriter {
     }
 
     /**
+     * Replaces the expiry times in a batch by times to live, which readers of every release know, and leaves out its conditions. Other commands stay
+     * as they are.
+     *
+     * @param command     is moved to the result.
+     * @param timestampMs log time of its entry.
+     */
+    public void resolveExpiries(final Bytes command, final long timestampMs) {
+        if (read(command) == BatchDecoder.TEMPLATE_ID && reader.batch().hasExpiryTimes()) {
+            reader.batch().timestampMs(timestampMs);
+            command.wrap(buffer, 0, copyOperations(reader.batch()));
+        }
+    }
+
+    /**
      * Makes a command readable for a client of feature level 0, which would silently skip a batch that it cannot decode. Conditions have held, so
      * they can be left out.
      *
@@ -60,6 +74,10 @@ public final class CommandRewriter {
             if (batch.kind() == BatchReader.PUT) {
                 batches.put(
                     batch.tableId(), key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), batch.number());
+            } else if (batch.kind() == BatchReader.INCREMENT) {
+                batches.increment(batch.tableId(), key.buffer(), key.offset(), key.length(), batch.number());
+            } else if (batch.kind() == BatchReader.DELETE_RANGE) {
+                batches.deleteRange(batch.tableId(), key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length());
             } else {
                 batches.delete(batch.tableId(), key.buffer(), key.offset(), key.length());
             }

@@ -96,10 +96,14 @@ final class KeyValueAdmission {
     }
 
     int featureLevel(final DirectBuffer command, final int offset, final int length) {
+        final boolean isBatch = readBatch(command, offset, length);
+        if (isBatch && reader.batch().hasExpiryTimes()) {
+            return 2;
+        }
         if (length > shortKeyBytesMax && baseReader.read(command, offset, length, valueBytesMax) == ApplyStatus.KEY_TOO_LONG) {
             return 1;
         }
-        return readBatch(command, offset, length) && (reader.batch().hasCountConditions() || !reader.batch().hasOnlyPutsAndDeletes()) ? 1 : 0;
+        return isBatch && (reader.batch().hasCountConditions() || !reader.batch().hasOnlyPutsAndDeletes()) ? 1 : 0;
     }
 
     /** @return false, without decoding it, for any other command. */

@@ -135,11 +135,35 @@ public final class KeyValueBatch {
         final int tableId, final DirectBuffer from, final int fromOffset, final int fromLength,
         final DirectBuffer to, final int toOffset, final int toLength, final long count) {
         condition(ConditionType.COUNT, tableId, from, fromOffset, fromLength, to, 0, 0);
-        // Fill in the empty value that was just appended.
-        target.putInt(limit - Integer.BYTES, Long.BYTES + toLength, LITTLE_ENDIAN);
-        target.putLong(limit, count, LITTLE_ENDIAN);
-        target.putBytes(limit + Long.BYTES, to, toOffset, toLength);
-        limit += Long.BYTES + toLength;
+        return fillExpected(count, to, toOffset, toLength);
+    }
+
+    /**
+     * Demands that a key has a value and an expiry.
+     *
+     * @param tableId        0 for the default table.
+     * @param key            buffer of the key.
+     * @param keyOffset      of the key.
+     * @param keyLength      in bytes.
+     * @param expected       buffer of the value.
+     * @param expectedOffset of the value.
+     * @param expectedLength in bytes.
+     * @param expiryMs       log time at which it expires; {@link Long#MAX_VALUE}: never.
+     * @return this.
+     */
+    public KeyValueBatch ifEqual(
+        final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
+        final DirectBuffer expected, final int expectedOffset, final int expectedLength, final long expiryMs) {
+        condition(ConditionType.EQUAL_WITH_EXPIRY, tableId, key, keyOffset, keyLength, expected, 0, 0);
+        return fillExpected(expiryMs, expected, expectedOffset, expectedLength);
+    }
+
+    /** Fills in the empty value of the condition that was just appended. */
+    private KeyValueBatch fillExpected(final long number, final DirectBuffer bytes, final int offset, final int length) {
+        target.putInt(limit - Integer.BYTES, Long.BYTES + length, LITTLE_ENDIAN);
+        target.putLong(limit, number, LITTLE_ENDIAN);
+        target.putBytes(limit + Long.BYTES, bytes, offset, length);
+        limit += Long.BYTES + length;
         return this;
     }
 
@@ -160,6 +184,25 @@ public final class KeyValueBatch {
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
         final DirectBuffer value, final int valueOffset, final int valueLength, final long ttlMs) {
         return operation(OperationType.PUT, tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, ttlMs);
+    }
+
+    /**
+     * Sets a key that expires at a given log time. If that time has passed, the key is removed.
+     *
+     * @param tableId     0 for the default table.
+     * @param key         buffer of the key.
+     * @param keyOffset   of the key.
+     * @param keyLength   in bytes.
+     * @param value       buffer of the value.
+     * @param valueOffset of the value.
+     * @param valueLength in bytes.
+     * @param expiryMs    log time at which it expires; {@link Long#MAX_VALUE}: never.
+     * @return this.
+     */
+    public KeyValueBatch putUntil(
+        final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
+        final DirectBuffer value, final int valueOffset, final int valueLength, final long expiryMs) {
+        return operation(OperationType.PUT_UNTIL, tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, expiryMs);
     }
 
     /**

@@ -100,6 +100,11 @@ final class KeyValueOperations {
         return true;
     }
 
+    /** Whether the key is stored with this expiry time; {@link Long#MAX_VALUE} for none. */
+    boolean expiresAt(final BTree tree, final Bytes key, final long expiryMs) {
+        return tree.find(key.buffer(), key.offset(), key.length(), view) && StoredValue.expiryMs(view.head(), 0) == expiryMs;
+    }
+
     /** Adds to a number; the reply takes the sum, or why not. */
     void increment(final BTree tree, final Bytes key, final long delta, final LogEntry entry, final Reply reply) {
         long before = 0;

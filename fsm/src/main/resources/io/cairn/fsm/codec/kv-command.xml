@@ -3,7 +3,7 @@
                    package="io.cairn.fsm.codec"
                    id="100"
                    version="1"
-                   semanticVersion="1.1"
+                   semanticVersion="1.2"
                    description="Commands and queries of the key-value state machine"
                    byteOrder="littleEndian">
   <!-- Commands have template ids 1 to 31 and are logged; queries have 32 and above and are not. A reader accepts a later version of a message (its
@@ -30,12 +30,14 @@
       <validValue name="EQUAL" description="The key has this value">2</validValue>
       <validValue name="NOT_EQUAL" description="The key is absent or has another value">3</validValue>
       <validValue name="COUNT" description="A range holds so many keys. key: its start; expected: i64 count, then its end">4</validValue>
+      <validValue name="EQUAL_WITH_EXPIRY" description="The key has this value and expiry. expected: i64 expiryMs, then the value">5</validValue>
     </enum>
     <enum name="OperationType" encodingType="uint8" description="What a batch does to a key">
       <validValue name="PUT">0</validValue>
       <validValue name="DELETE">1</validValue>
       <validValue name="INCREMENT" description="ttlMs holds the delta">2</validValue>
       <validValue name="DELETE_RANGE" description="key: start of the range; value: its end">3</validValue>
+      <validValue name="PUT_UNTIL" description="ttlMs holds the log time at which the key expires">4</validValue>
     </enum>
     <enum name="ScanDirection" encodingType="uint8">
       <validValue name="FORWARD">0</validValue>

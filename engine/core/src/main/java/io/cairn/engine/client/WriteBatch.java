@@ -26,7 +26,9 @@ import java.util.Objects;
  * batch must fit into one record of the log ({@code wal.record.max}). Methods without a table are about the default table. With buffers
  * instead of arrays, adding allocates nothing once the batch has grown to its size. One thread.
  *
- * <p>A cluster refuses a batch with {@code increment}, {@code deleteRange} or {@code ifCount} until every member has a release that supports them.
+ * <p>A cluster refuses a batch with {@code increment}, {@code deleteRange} or {@code ifCount} until every member has a release that supports them,
+ * and likewise one with {@code putUntil} or a condition on an expiry. A table id is a plain number: it is valid only in the engine or cluster that
+ * gave it, and in another one it may name a different table.
  */
 public final class WriteBatch {
     private static final int INITIAL_BYTES = 512;
@@ -132,6 +134,22 @@ public final class WriteBatch {
     }
 
     /**
+     * Demands that a key has a value and an expiry.
+     *
+     * @param tableId  {@link KeyValueTable#id()}.
+     * @param key      bytes.
+     * @param expected value it must have.
+     * @param expiryMs as in {@link KeyValueTable.Row#expiryMs()}.
+     * @return this.
+     */
+    public WriteBatch ifEqual(final int tableId, final byte[] key, final byte[] expected, final long expiryMs) {
+        keyBuffer.wrap(Objects.requireNonNull(key, "key"));
+        valueBuffer.wrap(Objects.requireNonNull(expected, "expected is null; use ifAbsent for a key that must not exist"));
+        batch.ifEqual(tableId, keyBuffer, 0, key.length, valueBuffer, 0, expected.length, checkExpiry(expiryMs));
+        return condition();
+    }
+
+    /**
      * Demands that a key is absent or has another value. With null, demands that it is present.
      *
      * @param key   bytes.
@@ -227,6 +245,22 @@ public final class WriteBatch {
         valueBuffer.wrap(Objects.requireNonNull(value, "value is null; use delete to remove a key"));
         Objects.requireNonNull(timeToLive, "timeToLive is null; use Duration.ZERO for a key that never expires");
         batch.put(tableId, keyBuffer, 0, key.length, valueBuffer, 0, value.length, TimeToLive.ms(timeToLive));
+        return operation();
+    }
+
+    /**
+     * Sets a key that expires at a given log time. If that time has passed, the key is removed.
+     *
+     * @param tableId  {@link KeyValueTable#id()}.
+     * @param key      bytes.
+     * @param value    bytes.
+     * @param expiryMs as in {@link KeyValueTable.Row#expiryMs()}.
+     * @return this.
+     */
+    public WriteBatch putUntil(final int tableId, final byte[] key, final byte[] value, final long expiryMs) {
+        keyBuffer.wrap(Objects.requireNonNull(key, "key"));
+        valueBuffer.wrap(Objects.requireNonNull(value, "value is null; use delete to remove a key"));
+        batch.putUntil(tableId, keyBuffer, 0, key.length, valueBuffer, 0, value.length, checkExpiry(expiryMs));
         return operation();
     }
 
@@ -340,6 +374,13 @@ public final class WriteBatch {
     public WriteBatch delete(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
         batch.delete(tableId, key, keyOffset, keyLength);
         return operation();
+    }
+
+    private static long checkExpiry(final long expiryMs) {
+        if (expiryMs <= 0) {
+            throw new IllegalArgumentException("an expiry is in milliseconds since the epoch, not " + expiryMs + "; Long.MAX_VALUE for never");
+        }
+        return expiryMs;
     }
 
     private void wrapRange(final byte[] from, final byte[] to) {
