@@ -120,13 +120,17 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
 
     /**
      * Runs a serializable, optimistic transaction over any keys and tables. If something that the body read has changed by the time of the commit,
-     * the body runs again after a random backoff, up to 64 times. So it must have no other side effects. An attempt that is going to be repeated may
-     * see values of different moments; its result or exception is discarded. An exception of any other attempt aborts the transaction.
+     * the body runs again, up to 64 times. So it must have no other side effects. An attempt that is going to be repeated may see values of different
+     * moments; its result or exception is discarded. An exception of any other attempt aborts the transaction.
+     * <p>
+     * Transactions of one engine or {@code CairnClient} that contend for a key take turns, oldest first. An attempt that writes nothing logs nothing
+     * and may read any amount; if its reads may span versions, it runs again on a pinned one, as {@link #iterate} uses.
      *
      * @param body gets the default table; {@link Transaction#table} gives the others.
      * @param <T>  type of the result.
      * @return what the body returned in the attempt that committed.
-     * @throws KeyValueException {@code NOT_MATCHED} if every attempt conflicted; otherwise as {@link #write}.
+     * @throws KeyValueException {@code NOT_MATCHED} if every attempt conflicted, or after 60 s of waiting for its turn; otherwise as {@link #write}.
+     * @throws IllegalStateException if it is called inside the body of another transaction.
      */
     default <T> T transaction(final Function<Transaction, T> body) {
         throw new UnsupportedOperationException("this store has no transactions");

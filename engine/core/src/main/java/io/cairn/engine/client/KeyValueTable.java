@@ -12,8 +12,9 @@ import java.util.stream.Collectors;
  * One ordered table of keys and values. Keys are compared as unsigned bytes; they have 1 to 32,768 bytes, values up to a configured limit (1 MiB by
  * default). Every operation exists twice: blocking, and with a future.
  *
- * <p>Threads: any number. Arrays belong to the caller, who must not change one before the future of its request completes. Commands of one
- * thread take effect in the order in which it made them. Reads are linearizable: they see every command that was answered before they were made.
+ * <p>Threads: any number. Arrays belong to the caller, and are not read once the method has returned or thrown, even if its future is incomplete.
+ * Commands of one thread take effect in the order in which it made them. Reads are linearizable: they see every command that was answered before
+ * they were made.
  *
  * <p>A time to live is counted in log time from the command on: a key that has expired is absent for every later operation. A command that
  * sets a key without one removes the earlier time to live; {@link #increment} keeps it.
@@ -63,7 +64,7 @@ public interface KeyValueTable {
     /** @return name of the table. */
     String name();
 
-    /** @return id of the table, for {@link WriteBatch} and {@link AsyncKeyValue}; 0 for the default table. */
+    /** @return id of the table, for {@link WriteBatch} and {@link AsyncKeyValue} of the same engine or cluster; 0 for the default table. */
     int id();
 
     /** @return the exact number of keys, without those that have expired. */
@@ -133,8 +134,8 @@ public interface KeyValueTable {
     }
 
     /**
-     * Read many keys, with one query for as many as it holds: about a thousand. Those of one query are read at one moment, and where the state is
-     * larger than the processor's cache they wait for memory together.
+     * Reads many keys. Each group of 1,024 keys, or 32 KiB of keys, comes from one version of the state, whatever the size of its values. If they
+     * do not fit one reply while the state is changing, the read pins a version, as {@link #iterate} does.
      *
      * @param keys in any order; one may occur twice.
      * @return a value for each key, in the same order; null for an absent key.

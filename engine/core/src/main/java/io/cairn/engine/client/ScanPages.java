@@ -20,7 +20,11 @@ final class ScanPages {
             if (!future.isDone() || future.isCompletedExceptionally()) {
                 future.whenComplete((page, failure) -> {
                     if (failure == null) {
-                        follow(table, collect(page, asked, rows), rows, result);
+                        try {
+                            follow(table, collect(page, asked, rows), rows, result);
+                        } catch (final RuntimeException | Error ex) {
+                            result.completeExceptionally(ex);
+                        }
                     } else {
                         result.completeExceptionally(failure);
                     }

@@ -28,6 +28,7 @@ import java.util.function.Function;
 public final class EmbeddedKeyValueStore implements KeyValueStore {
     private static final int NAME = 0;
 
+    private final StoreGroup group;
     private final StoreCalls calls;
     private final EmbeddedTable defaultTable;
 
@@ -39,12 +40,13 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
      */
     public EmbeddedKeyValueStore(
         final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
-        this(StoreGroup.alone(client, sessionTimeoutNs, isInvoker, versions));
+        this(StoreGroup.single(client, sessionTimeoutNs, isInvoker, versions));
     }
 
-    EmbeddedKeyValueStore(final StoreCalls calls) {
-        this.calls = calls;
-        defaultTable = new EmbeddedTable(calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
+    EmbeddedKeyValueStore(final StoreGroup group) {
+        this.group = group;
+        calls = group.join();
+        defaultTable = new EmbeddedTable(group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
     }
 
     /**
@@ -57,9 +59,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
      */
     @Deprecated
     public EmbeddedKeyValueStore(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker) {
-        this(client, sessionTimeoutNs, isInvoker, leastIndex -> {
-            throw new UnsupportedOperationException("this store holds no versions of its state");
-        });
+        this(client, sessionTimeoutNs, isInvoker, null);
     }
 
     @Override
@@ -82,7 +82,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
                     throw new KeyValueException(
                         ApplyStatus.UNKNOWN_TABLE, "there is no table '" + name + "'; create it with createTable");
                 }
-                return new EmbeddedTable(calls, name, answer.tableId());
+                return new EmbeddedTable(group, calls, name, answer.tableId());
             });
     }
 
@@ -101,7 +101,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
         return calls.command(
             isAwaited,
             out -> out.client().createTable(out.wrap(NAME, nameBytes)),
-            (status, index, answer) -> new EmbeddedTable(calls, name, answer.tableId()));
+            (status, index, answer) -> new EmbeddedTable(group, calls, name, answer.tableId()));
     }
 
     @Override
@@ -238,7 +238,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
 
     @Override
     public <T> T transaction(final Function<Transaction, T> body) {
-        return OptimisticTransaction.run(this, body);
+        return TransactionRunner.run(this, defaultTable, body);
     }
 
     @Override

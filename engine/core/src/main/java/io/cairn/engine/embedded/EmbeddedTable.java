@@ -8,6 +8,7 @@ import io.cairn.engine.client.TimeToLive;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ScanRange;
 
 import java.time.Duration;
@@ -31,6 +32,7 @@ final class EmbeddedTable implements KeyValueTable {
     /** An iterator over at most so many bytes copies them instead of pinning the state. */
     private static final int COPIED_RANGE_BYTES_MAX = 4 << 10;
 
+    private final StoreGroup group;
     private final StoreCalls calls;
     private final String name;
     private final int id;
@@ -38,7 +40,8 @@ final class EmbeddedTable implements KeyValueTable {
     /** This table, for requests whose caller waits for the answer. */
     private final EmbeddedTable awaited;
 
-    EmbeddedTable(final StoreCalls calls, final String name, final int id) {
+    EmbeddedTable(final StoreGroup group, final StoreCalls calls, final String name, final int id) {
+        this.group = group;
         this.calls = calls;
         this.name = name;
         this.id = id;
@@ -47,6 +50,7 @@ final class EmbeddedTable implements KeyValueTable {
     }
 
     private EmbeddedTable(final EmbeddedTable table) {
+        group = table.group;
         calls = table.calls;
         name = table.name;
         id = table.id;
@@ -70,7 +74,7 @@ final class EmbeddedTable implements KeyValueTable {
         }
     }
 
-    private <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
+    <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
         return calls.query(isAwaited, request, decoder);
     }
 
@@ -149,9 +153,20 @@ final class EmbeddedTable implements KeyValueTable {
         return reads == null ? LocalReads.DECLINED : reads.get(id, key);
     }
 
-    private List<Row> getLocally(final List<byte[]> keys) {
+    /** @return null if the read must go through the pipeline; otherwise the span has its version. */
+    private <T> T readLocally(final ReadSpan span, final Function<LocalReads, T> read) {
         final LocalReads reads = localReads();
-        return reads == null ? null : reads.rows(id, keys);
+        final LiveState state = reads == null ? null : reads.state();
+        if (state == null) {
+            return null;
+        }
+        final long index = state.index();
+        final long timeMs = state.logTimeMs();
+        final T result = read.apply(reads);
+        if (result != null) {
+            span.add(state == reads.state() && state.index() == index && state.logTimeMs() == timeMs ? index : ReadSpan.UNKNOWN, timeMs);
+        }
+        return result;
     }
 
     private CompletableFuture<byte[]> queryValue(final byte[] key) {
@@ -160,24 +175,40 @@ final class EmbeddedTable implements KeyValueTable {
 
     @Override
     public CompletableFuture<Row> getRowAsync(final byte[] key) {
-        final List<Row> rows = getLocally(List.of(Objects.requireNonNull(key, "key").clone()));
+        return getRow(Objects.requireNonNull(key, "key").clone(), new ReadSpan());
+    }
+
+    private CompletableFuture<Row> getRow(final byte[] key, final ReadSpan span) {
+        final List<Row> rows = readLocally(span, reads -> reads.rows(id, List.of(key)));
         if (rows != null) {
             return calls.result(isAwaited, rows.get(0));
         }
-        return get(key, (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null :
-            new Row(key.clone(), answer.value(new Bytes()).toArray(), answer.expiryMs()));
+        return get(key, (status, index, answer) -> {
+            span.add(index);
+            return row(key, status, answer);
+        });
+    }
+
+    /** @return the row in the reply to a get; null if there is none. */
+    static Row row(final byte[] key, final int status, final KeyValueReplies answer) {
+        return status == ApplyStatus.NOT_FOUND ? null : new Row(key, answer.value(new Bytes()).toArray(), answer.expiryMs());
     }
 
     @Override
     public CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
-        // Nulls are refused here, and the list may be changed afterwards.
-        final List<byte[]> asked = List.copyOf(keys);
-        final List<Row> rows = getLocally(asked);
+        final ReadSpan span = new ReadSpan();
+        final List<byte[]> given = List.copyOf(keys);
+        final List<Row> rows = readLocally(span, reads -> reads.rows(id, given));
         if (rows != null) {
-            return calls.result(isAwaited, Arrays.asList(rows.stream().map(row -> row == null ? null : row.value()).toArray(byte[][]::new)));
+            return calls.result(isAwaited, values(rows));
         }
-        return new ManyKeys(calls, isAwaited, id, asked).read().exceptionallyCompose(failure ->
+        final List<byte[]> asked = given.stream().map(byte[]::clone).toList();
+        return new ManyKeys(this, asked, span).read().thenApply(EmbeddedTable::values).exceptionallyCompose(failure ->
             isUnknown(failure) ? KeyValueTable.super.multiGetAsync(asked) : CompletableFuture.failedFuture(failure));
+    }
+
+    private static List<byte[]> values(final List<Row> rows) {
+        return Arrays.asList(rows.stream().map(row -> row == null ? null : row.value()).toArray(byte[][]::new));
     }
 
     /** An earlier version of a member knows no query for many keys. */
@@ -243,13 +274,53 @@ final class EmbeddedTable implements KeyValueTable {
 
     @Override
     public CompletableFuture<Page> pageAsync(final KeyRange range) {
-        Objects.requireNonNull(range, "range");
-        final LocalReads reads = localReads();
-        final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, Integer.MAX_VALUE);
+        return page(Objects.requireNonNull(range, "range"), new ReadSpan());
+    }
+
+    private CompletableFuture<Page> page(final KeyRange range, final ReadSpan span) {
+        final LocalReads.IndexedPage local = readLocally(span, reads -> reads.page(id, range, Integer.MAX_VALUE));
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return calls.result(isAwaited, local.page());
         }
-        return query(out -> out.client().scan(id, fill(out, range)), (status, index, answer) -> page(answer));
+        return query(out -> out.client().scan(id, fill(out, range)), (status, index, answer) -> {
+            span.add(index);
+            return page(answer);
+        });
+    }
+
+    /** Blocking, like the next two; the span takes the versions that were read. @param key that nobody changes. */
+    Row readRow(final byte[] key, final ReadSpan span) {
+        return await(awaited.getRow(key, span));
+    }
+
+    List<Row> readRows(final List<byte[]> keys, final ReadSpan span) {
+        final List<Row> rows = awaited.readLocally(span, reads -> reads.rows(id, keys));
+        return rows != null ? rows : await(new ManyKeys(awaited, keys, span).read());
+    }
+
+    Page readPage(final KeyRange range, final ReadSpan span) {
+        return await(awaited.page(range, span));
+    }
+
+    /** @return a version of all tables that is as current as a read that begins now. */
+    PinnedReads pin() {
+        return group.pin(this::awaitReadIndex);
+    }
+
+    StoreGroup group() {
+        return group;
+    }
+
+    /** Whether both tables belong to one engine or cluster. */
+    boolean sharesStateWith(final EmbeddedTable other) {
+        return group == other.group || knownHistoryId() != 0 && knownHistoryId() == other.knownHistoryId();
+    }
+
+    private long knownHistoryId() {
+        if (group.historyId() == 0) {
+            awaitReadIndex();
+        }
+        return group.historyId();
     }
 
     /** The newest version may be held by somebody who has not come as far as the one that answers here. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
@@ -10,50 +11,75 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Many keys of one table, read with as few queries as hold them. Each thread of the store in turn, one at a time.
+ * Many keys of one table, read in groups that fit one query. Each group is of one version: if its values need several replies and the state changes
+ * between them, it and the keys after it are read from a pinned version. Each thread of the store in turn, one at a time.
  */
 final class ManyKeys {
-    private static final int KEYS_MAX = 1_024;
+    static final int KEYS_MAX = 1_024;
+
     private static final int KEY_BYTES_MAX = 32 * 1_024;
 
-    private final StoreCalls calls;
-    private final boolean isAwaited;
-    private final int tableId;
+    private final EmbeddedTable table;
     private final List<byte[]> keys;
-    private final byte[][] values;
+    private final ReadSpan span;
+    private final Row[] rows;
+    private int groupStart;
+    private int groupEnd;
+    private ReadSpan groupSpan = new ReadSpan();
 
     /**
-     * @param calls     of the store.
-     * @param isAwaited whether the calling thread waits for the answer.
-     * @param tableId of the table.
-     * @param keys    that nobody changes.
+     * @param keys that nobody changes.
+     * @param span takes the version of every reply of the live state.
      */
-    ManyKeys(final StoreCalls calls, final boolean isAwaited, final int tableId, final List<byte[]> keys) {
-        this.calls = calls;
-        this.isAwaited = isAwaited;
-        this.tableId = tableId;
+    ManyKeys(final EmbeddedTable table, final List<byte[]> keys, final ReadSpan span) {
+        this.table = table;
         this.keys = keys;
-        values = new byte[keys.size()][];
+        this.span = span;
+        rows = new Row[keys.size()];
     }
 
-    /** Asks for all of them; completes with a value for each, null for one that is not there. */
-    CompletableFuture<List<byte[]>> read() {
-        return readFrom(0).thenApply(end -> Arrays.asList(values));
+    /** Asks for all of them; completes with a row for each, null for one that is not there. */
+    CompletableFuture<List<Row>> read() {
+        return readFrom(0).thenApply(end -> Arrays.asList(rows));
     }
 
     private CompletableFuture<Integer> readFrom(final int from) {
         CompletableFuture<Integer> next = CompletableFuture.completedFuture(from);
         // A loop for answers that are there already, where thenCompose would recurse.
         while (next.isDone() && !next.isCompletedExceptionally()) {
+            if (!groupSpan.isOneVersion()) {
+                return next.thenApply(ignore -> readPinned());
+            }
             final int first = next.join();
             if (first == keys.size()) {
                 return next;
             }
-            final int until = endOfQuery(first);
-            next = calls.query(
-                isAwaited, out -> out.client().getMany(tableId, keys.subList(first, until)), (status, index, answer) -> take(answer, first, until));
+            if (first == groupEnd) {
+                groupStart = first;
+                groupEnd = endOfQuery(first);
+                groupSpan = new ReadSpan();
+            }
+            final int until = groupEnd;
+            next = table.query(out -> out.client().getMany(table.id(), keys.subList(first, until)), (status, index, answer) -> {
+                span.add(index);
+                groupSpan.add(index);
+                return take(answer, first, until);
+            });
         }
         return next.thenCompose(this::readFrom);
+    }
+
+    /** Blocks: for an asynchronous call this is a callback, which may. */
+    private int readPinned() {
+        Arrays.fill(rows, groupStart, rows.length, null);
+        try (PinnedReads pinned = table.pin()) {
+            int next = groupStart;
+            while (next < keys.size()) {
+                final int until = endOfQuery(next);
+                next = take(pinned.rows(table.id(), keys.subList(next, until)), next, until);
+            }
+            return next;
+        }
     }
 
     private int endOfQuery(final int from) {
@@ -83,7 +109,7 @@ final class ManyKeys {
             if (next == until) {
                 throw new KeyValueException(ApplyStatus.MALFORMED, "the answer has a key that was not asked for");
             }
-            values[next] = answer.rowValue(bytes).toArray();
+            rows[next] = new Row(key, answer.rowValue(bytes).toArray(), answer.rowExpiryMs());
             next++;
         }
         return isFull ? next : until;

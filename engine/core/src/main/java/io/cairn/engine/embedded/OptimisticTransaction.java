@@ -1,75 +1,81 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
-import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 /**
  * One attempt of a transaction. It commits as one conditional batch: everything that was read is a condition, so the batch takes effect only if the
  * body would have seen the same at the batch's place in the log. That makes transactions serializable in log order. After a crash the batch is in
- * the log whole or not at all, and an unknown outcome is reported and never retried.
+ * the log whole or not at all, and an unknown outcome is reported and never retried. An attempt that wrote nothing takes its place in that order at
+ * the version that it read.
  */
 final class OptimisticTransaction {
-    private static final int ATTEMPTS_MAX = 64;
-    private static final long BACKOFF_FIRST_NS = TimeUnit.MICROSECONDS.toNanos(50);
-    private static final int BACKOFF_DOUBLINGS_MAX = 11;
+    /** The attempt whose body runs on this thread. */
+    private static final ThreadLocal<OptimisticTransaction> CURRENT = new ThreadLocal<>();
 
-    private final KeyValueStore store;
+    private final EmbeddedTable defaultTable;
+    /** Null if the attempt reads the live state. */
+    private final PinnedReads pinned;
+    private final ReadSpan span = new ReadSpan();
     private final Map<Integer, TransactionTable> tables = new TreeMap<>();
-    private boolean hasConflict;
+    private boolean hasContradictoryReads;
+    private boolean isReading;
     private boolean isOver;
 
-    private OptimisticTransaction(final KeyValueStore store) {
-        this.store = store;
+    /** @param pinned closed when the body ends; null to read the live state. */
+    OptimisticTransaction(final EmbeddedTable defaultTable, final PinnedReads pinned) {
+        this.defaultTable = defaultTable;
+        this.pinned = pinned;
     }
 
-    static <T> T run(final KeyValueStore store, final Function<Transaction, T> body) {
-        Objects.requireNonNull(body, "body");
-        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            if (attempt > 0) {
-                LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(BACKOFF_FIRST_NS << Math.min(attempt, BACKOFF_DOUBLINGS_MAX)));
-            }
-            final OptimisticTransaction transaction = new OptimisticTransaction(store);
-            final T result;
-            try {
-                result = body.apply(transaction.table(store));
-            } catch (final RuntimeException ex) {
-                if (transaction.mayBeCausedByConflict(ex)) {
-                    continue;
-                }
-                throw ex;
-            } finally {
-                transaction.isOver = true;
-            }
-            if (transaction.commit(true)) {
-                return result;
+    /** In invoker mode, unrelated callbacks run on this thread while a body waits for a read. They may start transactions. */
+    static void checkNotNested() {
+        final OptimisticTransaction outer = CURRENT.get();
+        if (outer != null && !outer.isReading) {
+            throw new IllegalStateException(
+                "a transaction was started inside the body of another, and would commit in each of its attempts; use the outer Transaction instead");
+        }
+    }
+
+    <T> T run(final Function<Transaction, T> body) {
+        final OptimisticTransaction outer = CURRENT.get();
+        try {
+            CURRENT.set(this);
+            return body.apply(table(defaultTable));
+        } finally {
+            isOver = true;
+            CURRENT.set(outer);
+            if (pinned != null) {
+                pinned.close();
             }
         }
-        throw new KeyValueException(ApplyStatus.NOT_MATCHED,
-            "the transaction conflicted with other writes " + ATTEMPTS_MAX + " times and changed nothing; read fewer keys in it, or try again");
-    }
-
-    static KeyValueException tooLarge() {
-        return new KeyValueException(ApplyStatus.BATCH_TOO_LARGE, "a transaction has at most " + Limits.BATCH_OPERATIONS_MAX + " reads, " +
-            Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
     }
 
     Transaction table(final KeyValueTable table) {
         checkActive();
-        return tables.computeIfAbsent(table.id(), id -> new TransactionTable(this, table));
+        // A store, or an application's wrapper, passes on the table that does its work.
+        final KeyValueTable inner = Objects.requireNonNull(table, "table").call(CompletableFuture::completedFuture);
+        if (!(inner instanceof EmbeddedTable own) || !defaultTable.sharesStateWith(own)) {
+            throw new IllegalArgumentException(
+                "table '" + table.name() + "' belongs to another engine or cluster; open it through the store that runs the transaction");
+        }
+        return tables.computeIfAbsent(own.id(), id -> new TransactionTable(this, own));
     }
 
     void checkActive() {
@@ -78,38 +84,78 @@ final class OptimisticTransaction {
         }
     }
 
-    /** Two reads of one key disagreed. */
-    void onConflict() {
-        hasConflict = true;
+    Row row(final EmbeddedTable table, final byte[] key) {
+        return read(() -> pinned == null ? table.readRow(key, span) : pinned.row(table.id(), key));
     }
 
-    /** The body may have thrown only because its reads were of different moments. */
-    private boolean mayBeCausedByConflict(final RuntimeException thrown) {
+    Page page(final EmbeddedTable table, final KeyRange range) {
+        return read(() -> pinned == null ? table.readPage(range, span) : pinned.page(table.id(), range));
+    }
+
+    private <T> T read(final Supplier<T> read) {
+        isReading = true;
         try {
-            return !(thrown instanceof KeyValueException) && !commit(false);
-        } catch (final KeyValueException ex) {
-            ex.addSuppressed(thrown);
-            throw ex;
+            return read.get();
+        } finally {
+            isReading = false;
         }
     }
 
-    /** @return false on a conflict. */
-    private boolean commit(final boolean withWrites) {
-        final int conditions = sum(TransactionTable::conditionCount);
-        final int writes = withWrites ? sum(TransactionTable::writeCount) : 0;
-        // A single read is linearizable by itself.
-        if (hasConflict || writes == 0 && conditions <= 1) {
-            return !hasConflict;
+    /** Two reads of one key disagreed. */
+    void onContradiction() {
+        hasContradictoryReads = true;
+    }
+
+    boolean hasContradictoryReads() {
+        return hasContradictoryReads;
+    }
+
+    /** @return why its pinned version was lost while the body ran; null if it was not. */
+    KeyValueException versionLoss() {
+        return pinned == null ? null : pinned.loss();
+    }
+
+    /**
+     * Whether one version holds everything that the body read. A few gets that span versions are repeated together, which costs far less than
+     * pinning a version.
+     */
+    boolean hasConsistentReads() {
+        if (span.isOneVersion()) {
+            return true;
         }
-        if (Math.max(conditions, writes) > Limits.BATCH_OPERATIONS_MAX || sum(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
-            throw tooLarge();
+        if (hasContradictoryReads || sum(TransactionTable::scanCount) > 0 || sum(TransactionTable::conditionCount) > ManyKeys.KEYS_MAX) {
+            return false;
+        }
+        final ReadSpan again = new ReadSpan();
+        return tables.values().stream().allMatch(table -> table.readsAreCurrent(again) && again.isOneVersion());
+    }
+
+    /** @return null if the body wrote nothing. */
+    WriteBatch toBatch() {
+        final int writes = sum(TransactionTable::writeCount);
+        if (writes == 0) {
+            return null;
+        }
+        if (Math.max(sum(TransactionTable::conditionCount), writes) > Limits.BATCH_OPERATIONS_MAX ||
+            sum(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
+            throw new KeyValueException(ApplyStatus.BATCH_TOO_LARGE, "a transaction that writes has at most " + Limits.BATCH_OPERATIONS_MAX +
+                " reads, " + Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
         }
         final WriteBatch batch = new WriteBatch();
         tables.values().forEach(table -> table.addConditions(batch));
-        if (withWrites) {
-            tables.values().forEach(table -> table.addWrites(batch));
-        }
-        return store.write(batch).isApplied();
+        tables.values().forEach(table -> table.addWrites(batch));
+        return batch;
+    }
+
+    /** @return the keys that it wrote, and the scanned ranges that it wrote into. */
+    Map<KeyQueues.Key, KeyQueues.Use> writtenKeys() {
+        final Map<KeyQueues.Key, KeyQueues.Use> keys = new HashMap<>();
+        tables.values().forEach(table -> table.addWrittenKeys(keys));
+        return keys;
+    }
+
+    void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Use> keys) {
+        tables.values().forEach(table -> table.addReadKeys(keys));
     }
 
     private int sum(final ToIntFunction<TransactionTable> count) {

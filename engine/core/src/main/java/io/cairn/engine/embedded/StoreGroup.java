@@ -4,15 +4,21 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.versions.Version;
 
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * What the stores of one engine or remote client share, so that a store costs a few objects: a connection with a session for commands, on an engine
- * a second one for queries, the reader of the live state, and the callback threads. Internal. Any thread.
+ * a second one for queries, the reader of the live state, the queues of transactions, and the callback threads. Internal. Any thread.
  */
 public final class StoreGroup implements AutoCloseable {
+    /** Each takes a connection and one of the few versions that a member holds for all its clients. */
+    private static final int REMOTE_PINS_MAX = 4;
+
     private final CallbackExecutor callbacks = new CallbackExecutor();
+    private final KeyQueues keyQueues = new KeyQueues();
     private final AtomicInteger sessionUsers = new AtomicInteger();
     private final Supplier<EmbeddedClient> clients;
     private final long sessionTimeoutNs;
@@ -21,6 +27,8 @@ public final class StoreGroup implements AutoCloseable {
     private final Kind kind;
     private final LocalReads localReads;
     private final Version.Source versions;
+    private final Semaphore pins;
+    private volatile LongSupplier historyId = () -> 0;
     private volatile StoreConnection commands;
     private volatile StoreConnection queries;
 
@@ -38,7 +46,7 @@ public final class StoreGroup implements AutoCloseable {
      * @param sessionTimeoutNs log time after which an idle session expires.
      * @param isInvoker        true if a waiting caller does the engine's work.
      * @param areRepliesSlow   true if commands wait for an fsync or the network.
-     * @param localReads       of the engine.
+     * @param localReads       of the engine; null if every read is a query.
      * @param versions         for iterators.
      */
     public StoreGroup(
@@ -66,11 +74,17 @@ public final class StoreGroup implements AutoCloseable {
         this.areRepliesSlow = areRepliesSlow;
         this.localReads = localReads;
         this.versions = versions;
+        pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
     /** @return the calls of a store that has a client to itself, and closes it. */
     static StoreCalls alone(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
-        return new StoreGroup(Kind.SINGLE, () -> client, sessionTimeoutNs, isInvoker, true, null, versions).join();
+        return single(client, sessionTimeoutNs, isInvoker, versions).join();
+    }
+
+    /** @return the group of such a store, which has to join it. */
+    static StoreGroup single(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
+        return new StoreGroup(Kind.SINGLE, () -> client, sessionTimeoutNs, isInvoker, true, null, versions);
     }
 
     /**
@@ -85,9 +99,20 @@ public final class StoreGroup implements AutoCloseable {
         return new StoreGroup(Kind.REMOTE, clients, sessionTimeoutNs, isInvoker, true, null, versions);
     }
 
+    /**
+     * For a member or a remote client: lets its transactions use tables that were opened through another one of the same cluster.
+     *
+     * @param clusterHistoryId gives the history of the cluster, 0 while it is unknown.
+     * @return this.
+     */
+    public StoreGroup inCluster(final LongSupplier clusterHistoryId) {
+        historyId = clusterHistoryId;
+        return this;
+    }
+
     /** @return a new store. */
     public KeyValueStore keyValueStore() {
-        return new EmbeddedKeyValueStore(join());
+        return new EmbeddedKeyValueStore(this);
     }
 
     /** @return a new client for a custom state machine. */
@@ -100,12 +125,11 @@ public final class StoreGroup implements AutoCloseable {
         return callbacks;
     }
 
-    private synchronized StoreCalls join() {
+    synchronized StoreCalls join() {
         if (commands == null) {
             commands = connect();
         }
-        // In invoker mode reads must drive the engine, or log time would stand still and no key would expire.
-        return new StoreCalls(this, commands, isInvoker ? null : localReads, isInvoker);
+        return new StoreCalls(this, commands, localReads, isInvoker);
     }
 
     /** A store makes its first command. The session ends when the last such store is closed. */
@@ -134,7 +158,24 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     Version version(final long leastIndex) {
+        if (versions == null) {
+            throw new UnsupportedOperationException("this store holds no versions of its state");
+        }
         return versions.open(leastIndex);
+    }
+
+    /** @param readIndex waits for the index that the version must include. */
+    PinnedReads pin(final LongSupplier readIndex) {
+        return PinnedReads.open(pins, () -> version(readIndex.getAsLong()));
+    }
+
+    KeyQueues keyQueues() {
+        return keyQueues;
+    }
+
+    /** @return 0 outside a cluster, and before its first reply. */
+    long historyId() {
+        return historyId.getAsLong();
     }
 
     private StoreConnection connect() {

@@ -1,10 +1,13 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
-import io.cairn.fsm.Limits;
+import io.cairn.fsm.ApplyStatus;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,26 +16,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** What one attempt of a transaction has read from and written to one table. */
 final class TransactionTable implements Transaction {
-    private final OptimisticTransaction transaction;
-    private final KeyValueTable table;
-    /** The first value seen of each key; null for one that was absent. */
-    private final Map<byte[], byte[]> reads = new TreeMap<>(Arrays::compareUnsigned);
-    private final List<ScannedRange> scans = new ArrayList<>();
-    private final Map<byte[], Write> writes = new TreeMap<>(Arrays::compareUnsigned);
+    private static final long NEVER = Long.MAX_VALUE;
 
-    /** A null value is a delete. */
-    private record Write(byte[] value, Duration timeToLive) {
+    private final OptimisticTransaction transaction;
+    private final EmbeddedTable table;
+    /** The first row seen of each key; null for one that was absent. */
+    private final Map<byte[], Row> reads = new TreeMap<>(Arrays::compareUnsigned);
+    /** The keys whose expiry the body has used. For the others only the value must be unchanged. */
+    private final Set<byte[]> expiriesRead = new TreeSet<>(Arrays::compareUnsigned);
+    private final List<ScannedRange> scans = new ArrayList<>();
+    private final NavigableMap<byte[], Write> writes = new TreeMap<>(Arrays::compareUnsigned);
+
+    /** A null value is a delete. A put has a time to live, or an expiry that it keeps, or neither. */
+    private record Write(byte[] value, Duration timeToLive, long expiryMs) {
     }
 
     /** If the rows that were read are unchanged and their number is too, no key was added between them. */
-    private record ScannedRange(KeyBounds bounds, int rowCount) {
+    private record ScannedRange(KeyBounds asked, KeyBounds covered, int rowCount) {
     }
 
-    TransactionTable(final OptimisticTransaction transaction, final KeyValueTable table) {
+    TransactionTable(final OptimisticTransaction transaction, final EmbeddedTable table) {
         this.transaction = transaction;
         this.table = table;
     }
@@ -46,11 +55,36 @@ final class TransactionTable implements Transaction {
     public byte[] get(final byte[] key) {
         final byte[] own = copy(key, "key");
         final Write write = writes.get(own);
-        if (write == null && !reads.containsKey(own)) {
-            reads.put(own, table.get(own));
-        }
-        final byte[] value = write == null ? reads.get(own) : write.value();
+        final byte[] value = write == null ? valueOf(stored(own)) : write.value();
         return value == null ? null : value.clone();
+    }
+
+    @Override
+    public Row getRow(final byte[] key) {
+        final byte[] own = copy(key, "key");
+        final Write current = current(own);
+        if (!current.timeToLive().isZero()) {
+            throw new IllegalStateException("this transaction gave the key a time to live, so its expiry is unknown until the commit; use get");
+        }
+        return current.value() == null ? null : new Row(own.clone(), current.value().clone(), current.expiryMs());
+    }
+
+    /** @return the transaction's own write of the key, or else the stored row in the same form. */
+    private Write current(final byte[] key) {
+        final Write write = writes.get(key);
+        if (write != null) {
+            return write;
+        }
+        final Row row = stored(key);
+        expiriesRead.add(key);
+        return new Write(valueOf(row), Duration.ZERO, row == null ? NEVER : row.expiryMs());
+    }
+
+    private Row stored(final byte[] key) {
+        if (!reads.containsKey(key)) {
+            reads.put(key, transaction.row(table, key));
+        }
+        return reads.get(key);
     }
 
     @Override
@@ -59,21 +93,18 @@ final class TransactionTable implements Transaction {
         final KeyBounds asked = KeyBounds.of(range);
         final long rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
         final long deleted = writes.entrySet().stream().filter(write -> write.getValue().value() == null && asked.contains(write.getKey())).count();
-        final int fetchMax = (int)Math.min(rowsMax + deleted, Limits.BATCH_OPERATIONS_MAX + 1);
-        final List<KeyValueTable.Row> stored = table.scan(range.limit(fetchMax));
-        if (stored.size() > Limits.BATCH_OPERATIONS_MAX) {
-            throw OptimisticTransaction.tooLarge();
-        }
+        final int fetchMax = (int)Math.min(rowsMax + deleted, Integer.MAX_VALUE);
+        final List<Row> stored = fetch(range, fetchMax);
         final byte[] last = stored.size() == fetchMax ? stored.get(fetchMax - 1).key() : null;
         final KeyBounds covered = last == null ? asked : range.isReversed() ? asked.from(last) : asked.to(KeyBounds.successor(last));
-        scans.add(new ScannedRange(covered.shortened(), stored.size()));
+        scans.add(new ScannedRange(asked, covered.shortened(), stored.size()));
 
         final NavigableMap<byte[], byte[]> merged = new TreeMap<>(Arrays::compareUnsigned);
-        for (final KeyValueTable.Row row : stored) {
+        for (final Row row : stored) {
             if (!reads.containsKey(row.key())) {
-                reads.put(row.key(), row.value());
-            } else if (!Arrays.equals(reads.get(row.key()), row.value())) {
-                transaction.onConflict();
+                reads.put(row.key(), row);
+            } else if (!Arrays.equals(valueOf(reads.get(row.key())), row.value())) {
+                transaction.onContradiction();
             }
             merged.put(row.key(), row.value());
         }
@@ -89,19 +120,44 @@ final class TransactionTable implements Transaction {
             .toList();
     }
 
+    private List<Row> fetch(final KeyRange range, final int rowsMax) {
+        final List<Row> rows = new ArrayList<>();
+        KeyRange rest = range;
+        while (true) {
+            final Page page = transaction.page(table, rest.limit(rowsMax - rows.size()));
+            rows.addAll(page.rows());
+            if (!page.hasMore() || rows.size() == rowsMax) {
+                return rows;
+            }
+            rest = range.after(rows.get(rows.size() - 1).key());
+        }
+    }
+
     @Override
     public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        writes.put(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive")));
+        writes.put(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive"), NEVER));
+    }
+
+    @Override
+    public void putKeepingExpiry(final byte[] key, final byte[] value) {
+        final byte[] ownKey = copy(key, "key");
+        final byte[] ownValue = copy(value, "value");
+        final Write current = current(ownKey);
+        writes.put(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
     }
 
     @Override
     public void delete(final byte[] key) {
-        writes.put(copy(key, "key"), new Write(null, Duration.ZERO));
+        writes.put(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
     }
 
     private byte[] copy(final byte[] bytes, final String name) {
         transaction.checkActive();
         return Objects.requireNonNull(bytes, name).clone();
+    }
+
+    private static byte[] valueOf(final Row row) {
+        return row == null ? null : row.value();
     }
 
     int conditionCount() {
@@ -116,24 +172,75 @@ final class TransactionTable implements Transaction {
         return writes.size();
     }
 
+    /** Reads the keys again, but not the ranges. @return whether all are unchanged. */
+    boolean readsAreCurrent(final ReadSpan span) {
+        if (reads.isEmpty()) {
+            return true;
+        }
+        final List<byte[]> keys = List.copyOf(reads.keySet());
+        final List<Row> rows;
+        try {
+            rows = table.readRows(keys, span);
+        } catch (final KeyValueException ex) {
+            // Members of earlier releases know no query for many keys.
+            if (ex.status() == ApplyStatus.MALFORMED) {
+                return false;
+            }
+            throw ex;
+        }
+        for (int i = 0; i < keys.size(); i++) {
+            final Row before = reads.get(keys.get(i));
+            final Row now = rows.get(i);
+            if (!Arrays.equals(valueOf(before), valueOf(now)) || before != null && before.expiryMs() != now.expiryMs()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     void addConditions(final WriteBatch batch) {
-        reads.forEach((key, value) -> {
-            if (value == null) {
-                batch.ifAbsent(table.id(), key);
+        reads.forEach((key, row) -> {
+            if (row != null && expiriesRead.contains(key)) {
+                batch.ifEqual(table.id(), key, row.value(), row.expiryMs());
             } else {
-                batch.ifEqual(table.id(), key, value);
+                batch.ifEqual(table.id(), key, valueOf(row));
             }
         });
-        scans.forEach(scan -> batch.ifCount(table.id(), scan.bounds().low(), scan.bounds().high(), scan.rowCount()));
+        scans.forEach(scan -> batch.ifCount(table.id(), scan.covered().low(), scan.covered().high(), scan.rowCount()));
     }
 
     void addWrites(final WriteBatch batch) {
         writes.forEach((key, write) -> {
             if (write.value() == null) {
                 batch.delete(table.id(), key);
-            } else {
+            } else if (write.expiryMs() == NEVER) {
                 batch.put(table.id(), key, write.value(), write.timeToLive());
+            } else {
+                batch.putUntil(table.id(), key, write.value(), write.expiryMs());
             }
         });
+    }
+
+    void addWrittenKeys(final Map<KeyQueues.Key, KeyQueues.Use> keys) {
+        writes.keySet().forEach(key -> keys.put(queueKey(key), reads.containsKey(key) ? KeyQueues.Use.READ : KeyQueues.Use.BLIND_WRITE));
+        for (final ScannedRange scan : scans) {
+            final byte[] firstWritten = writes.ceilingKey(scan.covered().low());
+            if (firstWritten != null && scan.covered().contains(firstWritten)) {
+                keys.put(queueKey(scan), KeyQueues.Use.READ);
+            }
+        }
+    }
+
+    void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Use> keys) {
+        reads.keySet().forEach(key -> keys.put(queueKey(key), KeyQueues.Use.READ));
+        scans.forEach(scan -> keys.put(queueKey(scan), KeyQueues.Use.READ));
+    }
+
+    private KeyQueues.Key queueKey(final byte[] key) {
+        return new KeyQueues.Key(table.id(), key, null);
+    }
+
+    private KeyQueues.Key queueKey(final ScannedRange scan) {
+        return new KeyQueues.Key(table.id(), scan.asked().low(), scan.asked().high());
     }
 }

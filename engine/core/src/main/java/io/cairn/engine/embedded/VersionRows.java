@@ -30,6 +30,8 @@ import java.util.function.Function;
  */
 final class VersionRows implements RowIterator {
     private static final Cleaner CLEANER = Cleaner.create();
+    /** A seek is often followed by few rows, so its first page is short and each later one four times as long. */
+    private static final int SEEK_ROWS = 8;
 
     private final long index;
     private final KeyRange range;
@@ -40,6 +42,7 @@ final class VersionRows implements RowIterator {
     /** What follows the page; null if nothing does. */
     private KeyRange rest;
     private long rowsLeft;
+    private int pageRows = Integer.MAX_VALUE;
     private boolean hasSought;
     private boolean isReleased;
     private boolean isClosed;
@@ -104,20 +107,26 @@ final class VersionRows implements RowIterator {
     }
 
     private void fetch(final KeyRange part) {
-        final KeyValueTable.Page fetched = pages.apply(part.limit((int)Math.min(rowsLeft, Integer.MAX_VALUE)));
+        final KeyValueTable.Page fetched = pages.apply(part.limit((int)Math.min(rowsLeft, pageRows)));
+        pageRows = (int)Math.min(4L * pageRows, Integer.MAX_VALUE);
         page = fetched.rows().iterator();
         rest = fetched.hasMore() ? part.after(fetched.rows().get(fetched.rows().size() - 1).key()) : null;
         Reference.reachabilityFence(this);
     }
 
-    private static KeyValueTable.Page query(final Version version, final int tableId, final KeyRange part) {
+    /** @return the length of the query. */
+    static int encodeScan(final ExpandableArrayBuffer query, final int tableId, final KeyRange part) {
         final ScanRange scan = new ScanRange().reverse(part.isReversed()).rowsMax(part.limit());
         wrap(scan.prefix(), part.prefix());
         wrap(scan.from(), part.from());
         wrap(scan.to(), part.to());
         wrap(scan.startAfter(), part.after());
+        return new KeyValueCommands().encodeScan(query, 0, tableId, scan);
+    }
+
+    private static KeyValueTable.Page query(final Version version, final int tableId, final KeyRange part) {
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
-        final int length = new KeyValueCommands().encodeScan(query, 0, tableId, scan);
+        final int length = encodeScan(query, tableId, part);
         final Version.Answer answer = version.query(Arrays.copyOf(query.byteArray(), length));
         if (answer.status() != ApplyStatus.OK) {
             throw new KeyValueException(answer.status());
@@ -159,6 +168,7 @@ final class VersionRows implements RowIterator {
                 "the iterator released its state at the last row: seek once before that to keep it until close(), or open a new iterator");
         }
         hasSought = true;
+        pageRows = SEEK_ROWS;
         if (rowsLeft > 0) {
             final KeyBounds all = KeyBounds.of(range);
             final KeyBounds bounds = (range.isReversed() ? all.to(KeyBounds.successor(key)) : all.from(key)).shortened();

@@ -1,0 +1,134 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.HistoryChangedException;
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.versions.Version;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.KeyValueLookup;
+import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.Limits;
+import org.agrona.ExpandableArrayBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Reads of one pinned version, for a transaction or a {@code multiGet}. They fail as reads of the live state do. One thread. */
+final class PinnedReads implements AutoCloseable {
+    private static final long PERMIT_WAIT_S = 10;
+
+    private final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
+    private final Version version;
+    /** Null if this holds no permit. */
+    private final Semaphore permits;
+    private KeyValueException loss;
+
+    private PinnedReads(final Version version, final Semaphore permits) {
+        this.version = version;
+        this.permits = permits;
+    }
+
+    /**
+     * @param permits bounds the versions that are open at once; ignored after a long wait, since their holders may be waiting for this thread.
+     * @throws KeyValueException {@code UNSUPPORTED} if this store or the members' release cannot pin versions.
+     */
+    static PinnedReads open(final Semaphore permits, final Supplier<Version> source) {
+        boolean hasPermit = false;
+        try {
+            hasPermit = permits.tryAcquire(PERMIT_WAIT_S, TimeUnit.SECONDS);
+            final PinnedReads reads = new PinnedReads(source.get(), hasPermit ? permits : null);
+            hasPermit = false;
+            return reads;
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+            throw interrupted();
+        } catch (final KeyValueException ex) {
+            throw ex.status() == ApplyStatus.MALFORMED ? new KeyValueException(ReplyStatus.UNSUPPORTED) : ex;
+        } catch (final UnsupportedOperationException ex) {
+            throw new KeyValueException(ReplyStatus.UNSUPPORTED, ex.getMessage());
+        } catch (final EngineException ex) {
+            throw asReadFailure(ex);
+        } finally {
+            if (hasPermit) {
+                permits.release();
+            }
+        }
+    }
+
+    /** @return null if the key is absent. */
+    Row row(final int tableId, final byte[] key) {
+        // A longer one may not even fit into a request.
+        if (key.length > Limits.KEY_BYTES_MAX) {
+            throw new KeyValueException(ApplyStatus.KEY_TOO_LONG);
+        }
+        final Version.Answer answer = ask(new KeyValueCommands().encodeGet(query, 0, tableId, new UnsafeBuffer(key), 0, key.length));
+        return EmbeddedTable.row(key, answer.status(), replies(answer));
+    }
+
+    /** @return the rows of the keys that exist, as many as fit a reply. */
+    KeyValueReplies rows(final int tableId, final List<byte[]> keys) {
+        final KeyValueLookup lookup = new KeyValueLookup().begin(query, 0, tableId, 0);
+        keys.forEach(key -> lookup.add(new UnsafeBuffer(key), 0, key.length));
+        return replies(ask(lookup.length()));
+    }
+
+    Page page(final int tableId, final KeyRange range) {
+        return EmbeddedTable.page(replies(ask(VersionRows.encodeScan(query, tableId, range))));
+    }
+
+    /** @return why the version is gone, as when the member that held it has failed; null while it is not. */
+    KeyValueException loss() {
+        return loss;
+    }
+
+    private Version.Answer ask(final int length) {
+        final Version.Answer answer;
+        try {
+            answer = version.query(Arrays.copyOf(query.byteArray(), length));
+        } catch (final KeyValueException ex) {
+            loss = ex.status() == ReplyStatus.UNAVAILABLE ? ex : loss;
+            throw ex;
+        } catch (final EngineException ex) {
+            throw asReadFailure(ex);
+        }
+        if (answer.status() < 0) {
+            throw new KeyValueException(answer.status());
+        }
+        return answer;
+    }
+
+    private static KeyValueReplies replies(final Version.Answer answer) {
+        return new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity());
+    }
+
+    private static RuntimeException asReadFailure(final EngineException ex) {
+        if (ex instanceof HistoryChangedException) {
+            return ex;
+        }
+        return Thread.currentThread().isInterrupted() ? interrupted() : new KeyValueException(ReplyStatus.UNAVAILABLE, ex.getMessage());
+    }
+
+    private static KeyValueException interrupted() {
+        return new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited for a read; nothing was changed");
+    }
+
+    @Override
+    public void close() {
+        try {
+            version.close();
+        } finally {
+            if (permits != null) {
+                permits.release();
+            }
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.fsm.ApplyStatus;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+
+/**
+ * Runs the attempts of one transaction on the caller's thread.
+ * <ul>
+ * <li>An attempt that wrote commits only while it holds its keys in the {@link KeyQueues}. If another transaction has them, it logs nothing, waits
+ * for its turn and runs again. A body never waits for another transaction.</li>
+ * <li>An attempt that wrote nothing, or threw, logs nothing. Its outcome counts if its reads were of one version; if not, the next attempt reads a
+ * pinned version.</li>
+ * </ul>
+ */
+final class TransactionRunner {
+    private static final int ATTEMPTS_MAX = 64;
+    private static final int VERSIONS_LOST_MAX = 2;
+    private static final long BACKOFF_FIRST_NS = TimeUnit.MICROSECONDS.toNanos(50);
+    private static final int BACKOFF_DOUBLINGS_MAX = 11;
+
+    private final EmbeddedKeyValueStore store;
+    private final EmbeddedTable defaultTable;
+    private final KeyQueues.Turn turn;
+    /** Of all attempts so far, so that a body whose keys vary ends up holding those it needs. */
+    private final Map<KeyQueues.Key, KeyQueues.Use> wanted = new HashMap<>();
+    private int conflicts;
+    private int versionsLost;
+
+    private enum Next { LIVE, PINNED, DONE }
+
+    private TransactionRunner(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final KeyQueues.Turn turn) {
+        this.store = store;
+        this.defaultTable = defaultTable;
+        this.turn = turn;
+    }
+
+    static <T> T run(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final Function<Transaction, T> body) {
+        Objects.requireNonNull(body, "body");
+        OptimisticTransaction.checkNotNested();
+        try (KeyQueues.Turn turn = defaultTable.group().keyQueues().newTurn()) {
+            return new TransactionRunner(store, defaultTable, turn).run(body);
+        }
+    }
+
+    private <T> T run(final Function<Transaction, T> body) {
+        Next next = Next.LIVE;
+        for (int count = 0; count < ATTEMPTS_MAX; count++) {
+            final OptimisticTransaction attempt = new OptimisticTransaction(defaultTable, next == Next.PINNED ? pin() : null);
+            final T result;
+            final WriteBatch batch;
+            try {
+                result = attempt.run(body);
+                batch = attempt.toBatch();
+            } catch (final Throwable thrown) {
+                if (!hasLostVersion(attempt) && !mayStemFromMixedReads(attempt, thrown)) {
+                    throw thrown;
+                }
+                next = Next.PINNED;
+                continue;
+            }
+            if (hasLostVersion(attempt)) {
+                next = Next.PINNED;
+            } else if (batch == null) {
+                next = attempt.hasConsistentReads() ? Next.DONE : Next.PINNED;
+            } else {
+                next = commit(attempt, batch);
+            }
+            if (next == Next.DONE) {
+                return result;
+            }
+        }
+        throw new KeyValueException(ApplyStatus.NOT_MATCHED,
+            "the transaction conflicted with other writes " + ATTEMPTS_MAX + " times and changed nothing; read fewer keys in it, or try again");
+    }
+
+    /** @return null if versions cannot be pinned here: the attempt then tries the live state again. */
+    private PinnedReads pin() {
+        try {
+            return defaultTable.pin();
+        } catch (final KeyValueException ex) {
+            if (ex.status() != ReplyStatus.UNSUPPORTED) {
+                throw ex;
+            }
+            return null;
+        }
+    }
+
+    private boolean hasLostVersion(final OptimisticTransaction attempt) {
+        final KeyValueException loss = attempt.versionLoss();
+        if (loss != null && ++versionsLost > VERSIONS_LOST_MAX) {
+            throw loss;
+        }
+        return loss != null;
+    }
+
+    private static boolean mayStemFromMixedReads(final OptimisticTransaction attempt, final Throwable thrown) {
+        if (thrown instanceof KeyValueException failed && isOutage(failed.status())) {
+            return false;
+        }
+        try {
+            return !attempt.hasConsistentReads();
+        } catch (final KeyValueException ex) {
+            ex.addSuppressed(thrown);
+            throw ex;
+        }
+    }
+
+    private Next commit(final OptimisticTransaction attempt, final WriteBatch batch) {
+        final Map<KeyQueues.Key, KeyQueues.Use> written = attempt.writtenKeys();
+        if (attempt.hasContradictoryReads()) {
+            onConflict(attempt);
+        } else if (turn.tryAcquire(written)) {
+            try {
+                if (store.write(batch).isApplied()) {
+                    return Next.DONE;
+                }
+            } catch (final KeyValueException ex) {
+                if (ex.status() == ApplyStatus.MALFORMED) {
+                    // Members of earlier releases do not know every kind of condition.
+                    throw new KeyValueException(ReplyStatus.UNSUPPORTED);
+                }
+                if (!isInvalidBatch(ex.status()) || !mayStemFromMixedReads(attempt, ex)) {
+                    throw ex;
+                }
+                return Next.PINNED;
+            }
+            onConflict(attempt);
+        }
+        written.forEach((key, use) -> wanted.merge(key, use, (before, now) -> before == KeyQueues.Use.READ ? before : now));
+        turn.acquire(wanted);
+        return Next.LIVE;
+    }
+
+    /**
+     * The first conflict is usually a read from before the transaction had its turn. From the second on it also queues for what it only read. It
+     * backs off only every other time: against a process that commits without pause, an attempt has its best chance right after a conflict.
+     */
+    private void onConflict(final OptimisticTransaction attempt) {
+        if (++conflicts > 1) {
+            attempt.addReadKeys(wanted);
+        }
+        if (conflicts % 2 == 0) {
+            LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(BACKOFF_FIRST_NS << Math.min(conflicts, BACKOFF_DOUBLINGS_MAX)));
+        }
+    }
+
+    private static boolean isOutage(final int status) {
+        return status == ReplyStatus.CLOSED || status == ReplyStatus.UNKNOWN || status == ReplyStatus.UNAVAILABLE;
+    }
+
+    /** Refusals that depend on what the body wrote, and after which certainly nothing has changed. */
+    private static boolean isInvalidBatch(final int status) {
+        return status == ApplyStatus.KEY_EMPTY || status == ApplyStatus.KEY_TOO_LONG || status == ApplyStatus.VALUE_TOO_LONG ||
+            status == ApplyStatus.UNKNOWN_TABLE || status == ReplyStatus.TOO_LARGE;
+    }
+}
