@@ -1,23 +1,16 @@
 package io.cairn.wal.io;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,11 +25,8 @@ public final class MappedStorageIo implements StorageIo {
     /** Name of the file that carries a directory's lock. */
     public static final String LOCK_FILE_NAME = "lock";
 
-    /** Lock files that this process holds: closing another channel to one of them would give its lock back. */
-    private static final Map<Object, ChannelDirectoryLock> HELD = new ConcurrentHashMap<>();
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final String UNKNOWN_BOOT = "unknown-" + System.currentTimeMillis() + "-" + Long.toHexString(System.nanoTime());
-    private static final int HOLDER_LENGTH = 32;
     private static final int ATTRIBUTE_SECONDS = 5;
 
     /**
@@ -166,49 +156,12 @@ public final class MappedStorageIo implements StorageIo {
 
     @Override
     public DirectoryLock lock(final Path dir) {
-        final Path path = dir.resolve(LOCK_FILE_NAME);
-        FileChannel channel = null;
-        try {
-            if (isHeldHere(path)) {
-                throw locked(dir, Long.toString(ProcessHandle.current().pid()));
-            }
-            channel = InterruptedChannels.keptOpen(
-                FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
-            final FileLock lock = tryLock(channel);
-            if (lock == null) {
-                final String holder = readHolder(channel);
-                channel.close();
-                throw locked(dir, holder);
-            }
-            writeHolder(channel);
-            final Object key = key(path);
-            final ChannelDirectoryLock held = new ChannelDirectoryLock(path, channel, key);
-            HELD.put(key, held);
-            return held;
-        } catch (final IOException failure) {
-            closeQuietly(channel);
-            throw failure(path, "the directory cannot be locked", failure);
-        }
+        return ProcessDirectoryLock.take(dir);
     }
 
-    /** A shared lock is had for a moment where nobody has the other kind. */
     @Override
     public String lockHolder(final Path dir) {
-        final Path path = dir.resolve(LOCK_FILE_NAME);
-        if (!Files.exists(path)) {
-            return null;
-        }
-        try {
-            if (isHeldHere(path)) {
-                return Long.toString(ProcessHandle.current().pid());
-            }
-            try (FileChannel channel = InterruptedChannels.keptOpen(FileChannel.open(path, StandardOpenOption.READ));
-                FileLock lock = channel.tryLock(0, Long.MAX_VALUE, true)) {
-                return lock == null ? readHolder(channel) : null;
-            }
-        } catch (final IOException failure) {
-            throw failure(path, "the lock cannot be looked at", failure);
-        }
+        return ProcessDirectoryLock.holderOf(dir);
     }
 
     @Override
@@ -259,81 +212,5 @@ public final class MappedStorageIo implements StorageIo {
 
     static StorageException failure(final Path path, final String what, final IOException cause) {
         return FileRefusal.of(path, what, cause);
-    }
-
-    private static boolean isHeldHere(final Path path) throws IOException {
-        final ChannelDirectoryLock held = Files.exists(path) ? HELD.get(key(path)) : null;
-        // The number of a file that was deleted while it was locked is given to another one.
-        return held != null && Files.exists(held.path) && held.key.equals(key(held.path));
-    }
-
-    /** Device and inode: the same by whatever name. */
-    private static Object key(final Path path) throws IOException {
-        final Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
-        return key == null ? path.toRealPath() : key;
-    }
-
-    private static StorageException locked(final Path dir, final String holder) {
-        return new StorageException(
-            StorageException.Kind.LOCKED,
-            dir,
-            "the directory is in use by process " + holder + "; stop that process, or choose another directory");
-    }
-
-    private static FileLock tryLock(final FileChannel channel) throws IOException {
-        try {
-            return channel.tryLock();
-        } catch (final OverlappingFileLockException heldByThisProcess) {
-            return null;
-        }
-    }
-
-    /** Over what is there: a full disk has no room for what it just gave away. The lock counts, whether the name of its holder fits or not. */
-    private static void writeHolder(final FileChannel channel) {
-        final String pid = String.format("%-" + HOLDER_LENGTH + "s", ProcessHandle.current().pid());
-        try {
-            channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
-        } catch (final IOException ignore) {
-            // Whoever finds the directory locked is told of a process that is unknown.
-        }
-    }
-
-    private static String readHolder(final FileChannel channel) throws IOException {
-        final ByteBuffer text = ByteBuffer.allocate(HOLDER_LENGTH);
-        channel.read(text, 0);
-        final String pid = new String(text.array(), 0, text.position(), StandardCharsets.US_ASCII).trim();
-        return pid.isEmpty() ? "unknown" : pid;
-    }
-
-    private static void closeQuietly(final FileChannel channel) {
-        if (channel != null) {
-            try {
-                channel.close();
-            } catch (final IOException ignore) {
-                // The failure that brought us here is the one to report.
-            }
-        }
-    }
-
-    private static final class ChannelDirectoryLock implements DirectoryLock {
-        private final Path path;
-        private final FileChannel channel;
-        private final Object key;
-
-        ChannelDirectoryLock(final Path path, final FileChannel channel, final Object key) {
-            this.path = path;
-            this.channel = channel;
-            this.key = key;
-        }
-
-        @Override
-        public void close() {
-            try {
-                channel.close();
-                HELD.remove(key, this);
-            } catch (final IOException failure) {
-                throw failure(path, "the directory lock cannot be given back", failure);
-            }
-        }
     }
 }

@@ -1,0 +1,135 @@
+package io.cairn.wal.io;
+
+import io.cairn.wal.lock.LockFile;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/** The lock of a real directory: a {@link LockFile} in it that begins with the holder's process id. Any thread. */
+final class ProcessDirectoryLock implements DirectoryLock {
+    private static final int PID_LENGTH = 32;
+    /** The garbage collector would close the file of a lock that nothing refers to. */
+    private static final Set<ProcessDirectoryLock> HELD = ConcurrentHashMap.newKeySet();
+    /**
+     * Files that were found under a POSIX lock of this process, possibly of an earlier release in another class loader. Closing one would release
+     * that lock, so it stays open and is used for the next attempt.
+     */
+    private static final Queue<ProcessDirectoryLock> KEPT_OPEN = new ConcurrentLinkedQueue<>();
+
+    private final Path path;
+    private final Object key;
+    private final boolean isWritable;
+    private final LockFile file;
+
+    private ProcessDirectoryLock(final Path path, final Object key, final boolean isWritable, final LockFile file) {
+        this.path = path;
+        this.key = key;
+        this.isWritable = isWritable;
+        this.file = file;
+    }
+
+    /** See {@link StorageIo#lock}. */
+    static DirectoryLock take(final Path dir) {
+        final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
+        try {
+            final ProcessDirectoryLock lock = open(path, true);
+            try {
+                if (!lock.file.tryLock(path, String.format("%-" + PID_LENGTH + "s", ProcessHandle.current().pid()))) {
+                    throw new StorageException(
+                        StorageException.Kind.LOCKED,
+                        dir,
+                        "the directory is in use by process " + lock.holder() + "; stop that process, or choose another directory");
+                }
+                HELD.add(lock);
+                return lock;
+            } finally {
+                if (!HELD.contains(lock)) {
+                    lock.discard();
+                }
+            }
+        } catch (final IOException failure) {
+            throw MappedStorageIo.failure(path, "the directory cannot be locked", failure);
+        }
+    }
+
+    /** See {@link StorageIo#lockHolder}. */
+    static String holderOf(final Path dir) {
+        final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
+        if (!Files.exists(path)) {
+            return null;
+        }
+        try {
+            final ProcessDirectoryLock probe = open(path, false);
+            try {
+                return probe.file.isLocked(path) ? probe.holder() : null;
+            } finally {
+                probe.discard();
+            }
+        } catch (final IOException failure) {
+            throw MappedStorageIo.failure(path, "the lock cannot be looked at", failure);
+        }
+    }
+
+    private static ProcessDirectoryLock open(final Path path, final boolean isWritable) throws IOException {
+        final Object existing = key(path);
+        for (final ProcessDirectoryLock kept : KEPT_OPEN) {
+            if (kept.key.equals(existing) && kept.isWritable == isWritable && KEPT_OPEN.remove(kept)) {
+                return new ProcessDirectoryLock(path, existing, isWritable, kept.file);
+            }
+        }
+        final FileChannel channel = isWritable ?
+            FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE) :
+            FileChannel.open(path, StandardOpenOption.READ);
+        return new ProcessDirectoryLock(path, key(path), isWritable, new LockFile(InterruptedChannels.keptOpen(channel)));
+    }
+
+    /** Device and inode, which are the same by whatever name; the path if those cannot be read. */
+    private static Object key(final Path path) {
+        try {
+            final Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+            return key == null ? path : key;
+        } catch (final IOException missing) {
+            return path;
+        }
+    }
+
+    private String holder() throws IOException {
+        if (file.isLockedByThisProcess()) {
+            return Long.toString(ProcessHandle.current().pid());
+        }
+        final String pid = file.text().lines().findFirst().orElse("").trim();
+        return pid.isEmpty() ? "unknown" : pid;
+    }
+
+    private void discard() throws IOException {
+        if (file.isLockedByThisProcess()) {
+            KEPT_OPEN.add(this);
+        } else {
+            file.close();
+        }
+    }
+
+    @Override
+    public void close() {
+        if (!HELD.remove(this)) {
+            return;
+        }
+        try (file) {
+            for (final ProcessDirectoryLock kept : KEPT_OPEN) {
+                if (kept.key.equals(key) && KEPT_OPEN.remove(kept)) {
+                    kept.file.close();
+                }
+            }
+        } catch (final IOException failure) {
+            throw MappedStorageIo.failure(path, "the directory lock cannot be given back", failure);
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/** Locks on files that exclude other processes. Internal. */
+package io.cairn.wal.lock;
