@@ -173,7 +173,7 @@ public final class StorageEngine implements AutoCloseable {
             isMember || configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP,
             // In invoker mode reads must drive the engine, or log time would stand still and no key would expire.
             threadingMode() == ThreadingMode.INVOKER ? null : localReads,
-            this::version);
+            this::version).inCluster(() -> isMember ? historyId() : 0);
     }
 
     /** Keeps the callbacks of a future off the engine's threads. */
