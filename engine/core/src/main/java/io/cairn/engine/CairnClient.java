@@ -17,6 +17,8 @@ import io.cairn.engine.net.driver.DriverDirectory;
 import io.cairn.engine.node.LibraryVersions;
 import io.cairn.engine.node.events.LifeEvents;
 import io.cairn.engine.pipeline.link.CombinerLock;
+import io.cairn.engine.pipeline.link.HeapWait;
+import io.cairn.engine.rpc.client.ClusterSurvey;
 import io.cairn.engine.rpc.client.RemoteAgent;
 import io.cairn.engine.rpc.client.RemoteSettings;
 import io.cairn.engine.rpc.protocol.AdminCodec;
@@ -69,6 +71,7 @@ public final class CairnClient implements AutoCloseable {
     private final boolean isInvoker;
     private final StoreGroup stores;
     private final CombinerLock combinerLock = new CombinerLock();
+    private final HeapWait heap = new HeapWait();
     private final long sessionTimeoutNs;
     private final long timeoutNs;
     private volatile Throwable lastError;
@@ -109,6 +112,7 @@ public final class CairnClient implements AutoCloseable {
 
     private void onError(final Throwable error) {
         lastError = error;
+        heap.awaitAfter(error);
     }
 
     /**
@@ -116,7 +120,8 @@ public final class CairnClient implements AutoCloseable {
      *
      * @param context connection settings; cannot be reused.
      * @return the client.
-     * @throws EngineException when none answers in time, or one rejects the client permanently: a wrong secret, another cluster.
+     * @throws EngineException when none answers in time, or one rejects the client permanently: a wrong secret, another cluster; or when the
+     *                         endpoints belong to different clusters.
      */
     public static CairnClient connect(final CairnClientContext context) {
         LibraryVersions.check(true);
@@ -170,18 +175,21 @@ public final class CairnClient implements AutoCloseable {
         final long deadlineNs = System.nanoTime() + timeoutNs;
         String explanation = "";
         do {
-            for (final String target : settings.targets()) {
-                final CompletableFuture<byte[]> answer = agent.ask(target, ClientMessage.TO_ENGINE, null, Math.min(timeoutNs, PROBE_NS));
-                await(answer);
-                if (!answer.isCompletedExceptionally()) {
-                    return;
-                }
-                final String said = answer.handle((bytes, failure) -> failure.getMessage()).join();
-                // A member that gave a reason may fall silent when it is asked again and again.
-                explanation = explanation.isEmpty() || !said.endsWith(RemoteAgent.SILENCE) ? said : explanation;
-                if (agent.refusal() != null) {
-                    throw new EngineException(agent.refusal());
-                }
+            final CompletableFuture<ClusterSurvey.Result> survey = agent.surveyEndpoints(Math.min(timeoutNs, PROBE_NS));
+            await(survey);
+            final ClusterSurvey.Result result = survey.join();
+            if (result.conflict() != null) {
+                throw new EngineException(result.conflict());
+            }
+            if (result.isAdmitted()) {
+                return;
+            }
+            if (agent.refusal() != null) {
+                throw new EngineException(agent.refusal());
+            }
+            // A member that gave a reason may fall silent when it is asked again and again.
+            if (explanation.isEmpty() || !result.explanation().endsWith(RemoteAgent.SILENCE)) {
+                explanation = result.explanation();
             }
             pause();
         } while (System.nanoTime() - deadlineNs < 0);
@@ -224,6 +232,10 @@ public final class CairnClient implements AutoCloseable {
     private void requireOpen() {
         if (closed) {
             throw new EngineException("the client is closed");
+        }
+        if (agent.isClosed()) {
+            throw new EngineException(closed ? "the client is closed" : "the client has stopped after " + lastError + ": close it and connect again",
+                lastError);
         }
     }
 
@@ -358,7 +370,7 @@ public final class CairnClient implements AutoCloseable {
         do {
             final CompletableFuture<byte[]> found = new CompletableFuture<>();
             final CompletableFuture<?>[] asked = agent.targets().stream()
-                .map(target -> agent.ask(target, ClientMessage.TO_ENGINE, request, Math.min(timeoutNs, PROBE_NS)).handle((answer, failure) -> {
+                .map(target -> agent.askOwnCluster(target, request, Math.min(timeoutNs, PROBE_NS)).handle((answer, failure) -> {
                     if (answer != null && answer.length == AdminFrames.DIGEST_ANSWER_LENGTH && answer[0] != 0) {
                         found.complete(answer);
                     }
@@ -373,7 +385,8 @@ public final class CairnClient implements AutoCloseable {
             }
             LockSupport.parkNanos(PAUSE_NS);
         } while (System.nanoTime() - deadlineNs < 0);
-        throw new KeyValueException(ReplyStatus.UNAVAILABLE);
+        final String conflict = agent.conflict();
+        throw conflict == null ? new KeyValueException(ReplyStatus.UNAVAILABLE) : new KeyValueException(ReplyStatus.UNAVAILABLE, conflict);
     }
 
     /**
@@ -387,6 +400,10 @@ public final class CairnClient implements AutoCloseable {
         }
         try {
             return agent.doWork();
+        } catch (final Error ex) {
+            onError(ex);
+            agent.onClose();
+            throw ex;
         } finally {
             combinerLock.leave();
         }
@@ -401,9 +418,9 @@ public final class CairnClient implements AutoCloseable {
         return agent.historyId();
     }
 
-    /** @return true until the client is closed. */
+    /** @return true until the client is closed, or has stopped after an {@link Error}. */
     public boolean isOpen() {
-        return !closed;
+        return !closed && !agent.isClosed();
     }
 
     /** @return why a member rejected this client permanently (a wrong secret, another cluster) after it was connected once, or null. */
@@ -411,7 +428,7 @@ public final class CairnClient implements AutoCloseable {
         return agent.refusal();
     }
 
-    /** @return the last error of the media driver or of Aeron's client, or null. None of them ends this client. */
+    /** @return the last error of the media driver or of Aeron's client, or null. Only an {@link Error} ends this client. */
     public Throwable lastError() {
         return lastError;
     }
@@ -432,6 +449,7 @@ public final class CairnClient implements AutoCloseable {
             }
             closed = true;
         }
+        heap.await();
         if (runner != null) {
             runner.close();
         } else {

@@ -7,23 +7,25 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A connection to one member for one question, or for none: to find out whether it lets this client in. Owner: the thread of the client's network;
- * anybody may wait for the answer.
+ * A connection to one member for one question. Owner: the thread of the client's network; anybody may wait for the answer.
  */
 final class AdminCall implements ClientTask {
     private final RemoteAgent agent;
     private final String target;
     private final AdminChannel<byte[]> channel;
     private final byte[] request;
+    private final boolean isOwnCluster;
     private final long deadlineNs;
     private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
     private String explanation;
 
     /**
-     * @param context whom it is for.
-     * @param request null for none.
+     * @param context      whom it is for.
+     * @param isOwnCluster whether the member must belong to the client's cluster.
      */
-    AdminCall(final RemoteAgent agent, final String target, final long context, final byte[] request, final long deadlineNs) {
+    AdminCall(
+        final RemoteAgent agent, final String target, final long context, final byte[] request, final boolean isOwnCluster, final long deadlineNs) {
+        this.isOwnCluster = isOwnCluster;
         this.agent = agent;
         this.target = target;
         this.request = request;
@@ -54,14 +56,18 @@ final class AdminCall implements ClientTask {
         if (channel.isOpen() && agent.historyId() == 0) {
             agent.onHistory(channel.connection().historyId());
         }
-        final byte[] reply = channel.isOpen() && request == null ? new byte[0] : channel.takeReply();
+        final byte[] reply = channel.takeReply();
         if (reply != null) {
             answer.complete(reply);
+        } else if (channel.canSend() && isOwnCluster && !agent.survey().admits(channel.connection())) {
+            if (!agent.survey().isPending(nowNs)) {
+                answer.completeExceptionally(new EngineException("member " + target + " does not belong to this client's cluster"));
+            }
         } else if (channel.canSend()) {
             channel.send(request, nowNs);
             work++;
         } else if (channel.isClosed()) {
-            onLost(channel.isRejected() || request == null);
+            onLost(channel.isRejected());
             work++;
         } else if (channel.connection() == null) {
             explanation = "this client has no network";

@@ -1,8 +1,5 @@
 package io.cairn.engine.rpc.client;
 
-import io.cairn.engine.rpc.protocol.ConnectionBody;
-import org.agrona.DirectBuffer;
-
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +16,46 @@ final class ClusterView {
     private volatile List<String> targets;
     private int leaderId = -1;
     private long members;
+    private long clusterId;
+    private boolean isSurveyDue;
 
     ClusterView(final RemoteSettings settings) {
         this.settings = settings;
+        clusterId = settings.clusterId();
         targets = List.copyOf(settings.targets());
     }
 
-    /** What a member says of the others. */
-    void learn(final DirectBuffer body) {
-        final Map<Integer, String> members = ConnectionBody.members(body);
+    /** @return the cluster that this client uses; 0 until a {@link ClusterSurvey} has chosen one. */
+    long clusterId() {
+        return clusterId;
+    }
+
+    /** @return whether the application has named the cluster, so that members of any other refuse this client. */
+    boolean isFixed() {
+        return settings.clusterId() != 0;
+    }
+
+    /** @return whether a member of another cluster was met since the last survey. */
+    boolean isSurveyDue() {
+        return isSurveyDue;
+    }
+
+    void onSurveyed(final long chosenClusterId) {
+        leaderId = chosenClusterId == clusterId ? leaderId : -1;
+        clusterId = chosenClusterId;
+        isSurveyDue = false;
+    }
+
+    /**
+     * Takes a member's list of members, unless it belongs to another cluster.
+     *
+     * @return false if it does.
+     */
+    boolean learn(final long ofCluster, final Map<Integer, String> members) {
+        if (ofCluster != clusterId) {
+            isSurveyDue |= ofCluster != 0 && !isFixed();
+            return false;
+        }
         if (!members.isEmpty() && !members.equals(endpoints)) {
             endpoints.clear();
             endpoints.putAll(members);
@@ -41,6 +69,7 @@ final class ClusterView {
             });
             targets = List.copyOf(all);
         }
+        return true;
     }
 
     void leader(final int id) {

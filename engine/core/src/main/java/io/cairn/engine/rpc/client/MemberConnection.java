@@ -21,6 +21,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -79,6 +80,7 @@ final class MemberConnection {
     private byte[] hello = {};
     private byte[] challenge = {};
     private long clusterId;
+    private Map<Integer, String> members;
     private Listener listener;
     private int memberId = -1;
     private int leaderId = -1;
@@ -324,25 +326,29 @@ final class MemberConnection {
             fail("member " + target + " failed to authenticate: it belongs to another cluster, or has no secret");
             return;
         }
-        clusterId = in.clusterId;
         memberId = in.memberId;
         leaderId = in.leaderId;
         leaderTerm = in.term;
         takesUnorderedQueries = (in.flags & ClientMessage.FLAG_UNORDERED_QUERIES) != 0;
         inFlightMax = in.inFlightMax;
         requestBytesMax = in.requestBytesMax;
-        view.learn(in.body);
-        view.leader(in.leaderId);
+        if (learn()) {
+            view.leader(in.leaderId);
+        }
         enter(State.OPEN);
+    }
+
+    /** @return false if the member does not belong to this client's cluster. */
+    private boolean learn() {
+        clusterId = in.clusterId;
+        members = ConnectionBody.members(in.body);
+        return view.learn(clusterId, members);
     }
 
     /** @param isTrusted whether what the message says about members and leader may be used. */
     private void onClosed(final boolean isTrusted) {
         closeReason = in.status;
-        if (isTrusted) {
-            view.learn(in.body);
-        }
-        if (isTrusted && (in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING)) {
+        if (isTrusted && learn() && (in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING)) {
             view.leader(in.leaderId == in.memberId ? -1 : in.leaderId);
         }
         fail(new String(ConnectionBody.first(in.body), StandardCharsets.UTF_8));
@@ -439,6 +445,11 @@ final class MemberConnection {
     /** @return the history that the member's indices belong to, once open; 0 if it has not joined a cluster. */
     long historyId() {
         return clusterId;
+    }
+
+    /** @return the endpoints by id that the member sent with its {@link #historyId}, accepting or refusing; null if it sent none. */
+    Map<Integer, String> members() {
+        return members;
     }
 
     long lastHeardNs() {

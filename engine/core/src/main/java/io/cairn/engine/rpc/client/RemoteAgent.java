@@ -58,6 +58,7 @@ public final class RemoteAgent implements Agent {
     private final List<ClientTask> conversations = new ArrayList<>();
     private final AeronNetwork network;
     private final Standbys standbys;
+    private final ClusterSurvey survey;
     private final Wakeup wakeup;
     private Aeron aeron;
     private long lastWorkNs;
@@ -88,6 +89,7 @@ public final class RemoteAgent implements Agent {
         aeron = network.current();
         lastWorkNs = clock.nanoTime();
         standbys = new Standbys(this, view, lastWorkNs);
+        survey = new ClusterSurvey(this, view);
         wakeup = new Wakeup(network.sleeper() != null, network.sleeper());
     }
 
@@ -135,7 +137,7 @@ public final class RemoteAgent implements Agent {
             work++;
         }
         final long nowNs = clock.nanoTime();
-        work += runStandbys(nowNs);
+        work += survey.doWork(nowNs) + runStandbys(nowNs);
         for (int i = 0; i < links.size(); i++) {
             work += links.get(i).doWork(nowNs);
         }
@@ -170,6 +172,7 @@ public final class RemoteAgent implements Agent {
         }
         if (network.current() != aeron) {
             standbys.close();
+            survey.onNetworkLost();
             for (final RemoteLink link : links) {
                 link.onNetworkLost();
             }
@@ -199,6 +202,22 @@ public final class RemoteAgent implements Agent {
     /** @return bytes of entries that fit the longest message of a wide connection. */
     int messageBytesMax() {
         return FrameDescriptor.computeMaxMessageLength(settings.termLength()) - ClientCodec.PREFIX_LENGTH;
+    }
+
+    ClusterSurvey survey() {
+        return survey;
+    }
+
+    /** Any thread: connects to every endpoint. @return the result; it never completes if this agent is closed first. */
+    public CompletableFuture<ClusterSurvey.Result> surveyEndpoints(final long timeoutNs) {
+        final CompletableFuture<ClusterSurvey.Result> result = new CompletableFuture<>();
+        submit(() -> survey.request(result, clock.nanoTime() + timeoutNs));
+        return result;
+    }
+
+    /** @return the error if the endpoints were last found to belong to different clusters; otherwise null. Any thread. */
+    public String conflict() {
+        return survey.conflict();
     }
 
     /** What no repetition will change is kept, to be told. */
@@ -244,7 +263,10 @@ public final class RemoteAgent implements Agent {
      */
     public ClientLink newLink(final Runnable driver, final boolean isInvoker) {
         final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings), new SendDelay(isInvoker));
-        submit(() -> links.add(link));
+        submit(() -> {
+            survey.want();
+            links.add(link);
+        });
         return new ClientLink(
             link.ingress(), link.channel(), settings.inFlightMax(), () -> !closed, this::isClosed, this::signal, driver, () -> remove(link));
     }
@@ -266,12 +288,21 @@ public final class RemoteAgent implements Agent {
      *
      * @param target    where it is.
      * @param context   for whom the question is: a constant of {@code ClientMessage}.
-     * @param request   bytes; null to ask for nothing but to be let in.
+     * @param request   bytes.
      * @param timeoutNs how long to try.
      * @return completes with the answer, or with an {@link EngineException} that says why there is none.
      */
     public CompletableFuture<byte[]> ask(final String target, final long context, final byte[] request, final long timeoutNs) {
-        final AdminCall call = new AdminCall(this, target, context, request, clock.nanoTime() + timeoutNs);
+        return submit(new AdminCall(this, target, context, request, false, clock.nanoTime() + timeoutNs));
+    }
+
+    /** Any thread: as {@link #ask}, for a request to the engine that only a member of this client's cluster may answer. */
+    public CompletableFuture<byte[]> askOwnCluster(final String target, final byte[] request, final long timeoutNs) {
+        submit(survey::want);
+        return submit(new AdminCall(this, target, ClientMessage.TO_ENGINE, request, true, clock.nanoTime() + timeoutNs));
+    }
+
+    private CompletableFuture<byte[]> submit(final AdminCall call) {
         submit(() -> conversations.add(call));
         if (closed) {
             // Nobody looks at what is asked any more, or the last look missed it.
@@ -291,6 +322,7 @@ public final class RemoteAgent implements Agent {
      */
     public Changes watch(final long fromIndex, final int tableId, final byte[] prefix, final Runnable driver) {
         final ChangeFeed feed = new ChangeFeed(this, fromIndex, tableId, prefix);
+        submit(survey::want);
         submit(() -> conversations.add(feed));
         if (closed) {
             feed.close();
@@ -309,6 +341,7 @@ public final class RemoteAgent implements Agent {
      */
     public Version version(final int kind, final long leastIndex, final long timeoutNs, final Runnable driver) {
         final MemberVersion held = new MemberVersion(this, kind, leastIndex > 0 ? historyId : 0, timeoutNs);
+        submit(survey::want);
         submit(() -> conversations.add(held));
         if (closed) {
             held.close();
@@ -318,25 +351,38 @@ public final class RemoteAgent implements Agent {
 
     @Override
     public void onClose() {
+        if (closed) {
+            return;
+        }
         closed = true;
-        for (Runnable command = commands.poll(); command != null; command = commands.poll()) {
-            command.run();
-        }
-        standbys.close();
-        for (final RemoteLink link : links) {
-            link.close();
-        }
-        for (final ClientTask conversation : conversations) {
-            conversation.close();
-        }
         try {
+            for (Runnable command = commands.poll(); command != null; command = commands.poll()) {
+                command.run();
+            }
+            standbys.close();
+            survey.onNetworkLost();
+            for (int i = 0; i < links.size(); i++) {
+                links.get(i).close();
+            }
+        } finally {
+            endCalls();
+        }
+    }
+
+    /** Wakes the callers first and without allocating, because the heap may be full. */
+    private void endCalls() {
+        for (int i = 0; i < links.size(); i++) {
+            links.get(i).channel().signal();
+        }
+        links.clear();
+        try {
+            while (!conversations.isEmpty()) {
+                conversations.remove(conversations.size() - 1).close();
+            }
             runNetwork();
             network.close();
         } finally {
             settings.addresses().close();
-            links.forEach(link -> link.channel().signal());
-            links.clear();
-            conversations.clear();
         }
     }
 

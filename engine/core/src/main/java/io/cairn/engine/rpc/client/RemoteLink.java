@@ -147,6 +147,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private int converse() {
         final int work = connection.doWork(nowNs);
+        if (!connected && connection.isOpen() && !isAdmitted()) {
+            return work + rejectMember();
+        }
         if (!connected && connection.isOpen()) {
             connected = true;
             search.succeeded(connection, nowNs);
@@ -168,6 +171,22 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             return work + 1;
         }
         return work;
+    }
+
+    /** A local read takes whatever the member has, even before it has joined a cluster. */
+    private boolean isAdmitted() {
+        return agent.survey().admits(connection) || connection.historyId() == 0 && settings.readFrom() == ReadFrom.LOCAL;
+    }
+
+    /** Nothing is sent to a member of another cluster. The connection is kept while a survey may still choose that cluster. */
+    private int rejectMember() {
+        if (agent.survey().isPending(nowNs)) {
+            return 0;
+        }
+        channel.cause(agent.survey().conflict());
+        search.failed(connection, nowNs);
+        leave();
+        return 1;
     }
 
     /** Before anything is sent on a new connection. */
@@ -208,6 +227,8 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         agent.onRefused(connection);
         if (connection.hasCause()) {
             channel.cause(connection.explanation());
+        } else if (agent.survey().conflict() != null) {
+            channel.cause(agent.survey().conflict());
         }
         search.failed(connection, nowNs);
         leave();

@@ -162,21 +162,25 @@ public final class ChangeService implements AutoCloseable {
     }
 
     private synchronized void end(final List<Question> waiting) {
-        readings.forEach(reading -> reading.changes.close());
-        readings.clear();
-        waiting.forEach(question -> question.answer.accept(
-            ChangesReply.without(ChangesReply.ELSEWHERE, question.request.fromIndex(), "member is shutting down").encode()));
-        thread = null;
+        try {
+            readings.forEach(reading -> reading.changes.close());
+            readings.clear();
+            waiting.forEach(question -> question.answer.accept(
+                ChangesReply.without(ChangesReply.ELSEWHERE, question.request.fromIndex(), "member is shutting down").encode()));
+        } finally {
+            thread = null;
+            notifyAll();
+        }
         if (!arrived.isEmpty()) {
             start();
         }
-        notifyAll();
     }
 
     private void start() {
-        thread = new Thread(this::work, "cairn-changes");
-        thread.setDaemon(true);
-        thread.start();
+        final Thread started = new Thread(this::work, "cairn-changes");
+        started.setDaemon(true);
+        started.start();
+        thread = started;
     }
 
     /** @return false where the answer comes later. */

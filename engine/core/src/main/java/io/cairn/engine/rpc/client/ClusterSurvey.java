@@ -1,0 +1,186 @@
+package io.cairn.engine.rpc.client;
+
+import io.cairn.engine.rpc.protocol.ClientMessage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides which cluster a client uses, by connecting to all endpoints at once and comparing their cluster ids. It runs when the client connects, and
+ * again when the client meets a member of another cluster. Owner: the client's thread.
+ *
+ * <ul>
+ * <li>If all that answer have one id, the client uses that cluster. So it follows a restore or recovery once the old members are stopped.
+ * <li>If they have several, the client stays with its cluster if that is among them, and otherwise uses none.
+ * </ul>
+ */
+public final class ClusterSurvey implements MemberConnection.Listener {
+    /** How long to wait for an endpoint that a member has listed as one of its own. Any other is awaited until its connection fails. */
+    private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long CONFLICT_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * @param isAdmitted  whether any member has accepted this client.
+     * @param explanation why none has.
+     * @param conflict    the error if the endpoints belong to different clusters; otherwise null.
+     */
+    public record Result(boolean isAdmitted, String explanation, String conflict) {
+    }
+
+    private final RemoteAgent agent;
+    private final ClusterView view;
+    private final List<MemberConnection> probes = new ArrayList<>();
+    private final Map<String, Long> clusterIds = new TreeMap<>();
+    private final List<CompletableFuture<Result>> waiting = new ArrayList<>();
+    private boolean isRunning;
+    /** A client that only administers single members needs no survey. */
+    private boolean isWanted;
+    /** The first probe that found a cluster. */
+    private MemberConnection first;
+    private long firstNs;
+    private boolean isAdmitted;
+    private String explanation;
+    private volatile String conflict;
+    private long endedNs;
+    private long deadlineNs;
+
+    ClusterSurvey(final RemoteAgent agent, final ClusterView view) {
+        this.agent = agent;
+        this.view = view;
+    }
+
+    /** @param deadlineNs after which an endpoint that has not answered counts as down. */
+    void request(final CompletableFuture<Result> result, final long deadlineNs) {
+        this.deadlineNs = deadlineNs;
+        waiting.add(result);
+    }
+
+    /** @return whether the member of this open connection belongs to the client's cluster. */
+    boolean admits(final MemberConnection connection) {
+        return connection.historyId() == view.clusterId();
+    }
+
+    /** @return whether a member that is not {@linkplain #admits admitted} may be after the survey that is running or due. */
+    boolean isPending(final long nowNs) {
+        return isRunning || isDue(nowNs);
+    }
+
+    /** The client has begun to use the cluster. */
+    void want() {
+        isWanted = true;
+    }
+
+    private boolean isDue(final long nowNs) {
+        return isWanted && view.isSurveyDue() && (conflict == null || nowNs - endedNs > CONFLICT_PAUSE_NS);
+    }
+
+    /** @return the error if the last survey found different clusters; otherwise null. Any thread. */
+    String conflict() {
+        return conflict;
+    }
+
+    int doWork(final long nowNs) {
+        if (!isRunning && waiting.isEmpty() && !isDue(nowNs)) {
+            return 0;
+        }
+        int work = isRunning ? 0 : begin(nowNs);
+        for (int i = probes.size() - 1; i >= 0; i--) {
+            work += poll(i, nowNs);
+        }
+        if (probes.isEmpty() || isDecided(nowNs)) {
+            end(nowNs);
+            work++;
+        }
+        return work;
+    }
+
+    private int begin(final long nowNs) {
+        isRunning = true;
+        isAdmitted = false;
+        first = null;
+        explanation = null;
+        clusterIds.clear();
+        for (final String target : view.targets()) {
+            final MemberConnection probe = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, this, nowNs);
+            if (probe != null) {
+                probes.add(probe);
+            }
+        }
+        return 1;
+    }
+
+    private int poll(final int at, final long nowNs) {
+        final MemberConnection probe = probes.get(at);
+        try {
+            final int work = probe.doWork(nowNs);
+            if (!probe.isOpen() && !probe.isClosed() && (waiting.isEmpty() || nowNs - deadlineNs < 0)) {
+                return work;
+            }
+            onAnswer(probe, nowNs);
+        } catch (final RuntimeException ex) {
+            explanation = "member " + probe.target() + " cannot be reached: " + ex.getMessage();
+        }
+        probes.remove(at).close();
+        return 1;
+    }
+
+    private void onAnswer(final MemberConnection probe, final long nowNs) {
+        isAdmitted |= probe.isOpen();
+        if (!probe.isOpen()) {
+            agent.onRefused(probe);
+            // A reason says more than silence.
+            explanation = explanation == null || explanation.endsWith(RemoteAgent.SILENCE) ? probe.explanation() : explanation;
+        }
+        if (probe.members() != null && probe.historyId() != 0 && !view.isFixed()) {
+            clusterIds.put(probe.target(), probe.historyId());
+            firstNs = first == null ? nowNs : firstNs;
+            first = first == null ? probe : first;
+        }
+    }
+
+    private boolean isDecided(final long nowNs) {
+        if (view.isFixed() || clusterIds.containsValue(view.clusterId())) {
+            return isAdmitted && (view.isFixed() || isConflict() || nowNs - firstNs > GRACE_NS);
+        }
+        return isAdmitted && first != null && !isConflict() && nowNs - firstNs > GRACE_NS && probes.stream().allMatch(this::isListed);
+    }
+
+    private boolean isConflict() {
+        return clusterIds.values().stream().anyMatch(id -> id != first.historyId());
+    }
+
+    private boolean isListed(final MemberConnection probe) {
+        return first.members().entrySet().stream()
+            .anyMatch(member -> probe.target().equals(member.getValue()) || probe.target().equals(member.getKey().toString()));
+    }
+
+    private void end(final long nowNs) {
+        conflict = ClusterConflict.describe(clusterIds);
+        if (first != null && conflict == null) {
+            view.onSurveyed(first.historyId());
+            view.learn(first.historyId(), first.members());
+            view.leader(first.leaderId());
+        } else {
+            view.onSurveyed(view.clusterId());
+        }
+        if (agent.historyId() == 0 && isAdmitted) {
+            agent.onHistory(view.clusterId());
+        }
+        endedNs = nowNs;
+        onNetworkLost();
+        final Result result = new Result(isAdmitted, explanation == null ? "this client has no network" : explanation, conflict);
+        waiting.forEach(future -> future.complete(result));
+        waiting.clear();
+    }
+
+    /** Abandons the survey that is running; it begins again if it is still needed. */
+    void onNetworkLost() {
+        probes.forEach(MemberConnection::close);
+        probes.clear();
+        isRunning = false;
+    }
+}
