@@ -86,7 +86,8 @@ public final class CairnClient implements AutoCloseable {
         driverDirectory = given == null ? DriverDirectory.temporary("client", DriverDirectory.CLIENT_ROOM_BYTES) : null;
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
         stores = StoreGroup.remote(
-            this::newLink, sessionTimeoutNs, isInvoker, leastIndex -> agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::doWork));
+            this::newLink, sessionTimeoutNs, isInvoker, leastIndex -> agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::doWork))
+            .inCluster(agent::historyId);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {

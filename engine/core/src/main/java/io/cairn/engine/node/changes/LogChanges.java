@@ -116,6 +116,7 @@ public final class LogChanges implements Changes {
         if (hasCommand) {
             readCommand();
             rewriter.narrowRange(command, details);
+            rewriter.resolveExpiries(command, cursor.timestampMs());
         }
         if (!details.isEmpty() && taker.wantsDetails()) {
             taker.takeDetails(nextIndex, cursor.timestampMs(), details.buffer(), details.offset(), details.length());

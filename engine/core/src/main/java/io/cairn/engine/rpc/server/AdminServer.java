@@ -38,12 +38,6 @@ public record AdminServer(
     Supplier<Map<String, String>> properties) implements AdminHandler, AutoCloseable {
     private static final String NOT_LEADER = "this member does not lead";
 
-    public AdminServer(
-        final MemberControl control, final Supplier<CompletableFuture<SnapshotManifest>> snapshots, final CompactionService compactions,
-        final DigestService digests, final ChangeService changes, final VersionService versions) {
-        this(control, snapshots, compactions, digests, changes, versions, Map::of);
-    }
-
     @Override
     public void onRequest(final DirectBuffer buffer, final int offset, final int length, final Answer answer) {
         if (length == DigestService.REQUEST_LENGTH) {
