@@ -14,6 +14,8 @@ import java.nio.file.Path;
  */
 final class ChannelStorageFile implements StorageFile {
     private static final int SCRATCH_LENGTH = 256 * 1024;
+    /** The JDK copies an array through a direct buffer of the same length, which the thread then keeps. */
+    private static final int HEAP_PIECE_LENGTH = 64 << 10;
     private static final int PAGE_LENGTH = 4096;
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(128 << 10).asReadOnlyBuffer();
 
@@ -181,7 +183,7 @@ final class ChannelStorageFile implements StorageFile {
     @Override
     public void writeUncached(final long position, final DirectBuffer src, final int offset, final int length) {
         src.boundsCheck(offset, length);
-        final ByteBuffer view = writable && channel.isOpen() ? view(src, offset, length) : null;
+        final ByteBuffer view = writable && channel.isOpen() && src.byteArray() == null ? view(src, offset, length) : null;
         if (view == null || !direct.tryWrite(position, view)) {
             write(position, src, offset, length);
         }
@@ -193,7 +195,8 @@ final class ChannelStorageFile implements StorageFile {
     private ByteBuffer view(final DirectBuffer buffer, final int offset, final int length) {
         final ByteBuffer source = buffer.byteBuffer();
         if (source == null) {
-            return buffer.byteArray() == null ? null : ByteBuffer.wrap(buffer.byteArray(), buffer.wrapAdjustment() + offset, length);
+            final byte[] array = buffer.byteArray();
+            return array == null ? null : ByteBuffer.wrap(array, buffer.wrapAdjustment() + offset, Math.min(length, HEAP_PIECE_LENGTH));
         }
         if (source != lastSource) {
             lastSource = source;

@@ -1,9 +1,9 @@
 package io.cairn.wal.io;
 
 import org.agrona.BufferUtil;
+import org.agrona.UnsafeApi;
 
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 
 /**
@@ -15,8 +15,9 @@ import java.nio.file.Path;
 final class PolledReads {
     /** In earlier kernels such a read only looks into the cache. */
     private static final boolean STARTS_TRANSFER = Platform.isAtLeast(System.getProperty("os.version", ""), 6, 12);
-    /** A {@code struct iovec}. A JDK type only, so that an application's thread does not keep Cairn's class loader alive. */
-    private static final ThreadLocal<ByteBuffer> VECTOR = new ThreadLocal<>();
+    /** Of a {@code struct iovec}. */
+    private static final int VECTOR_LENGTH = 2 * Long.BYTES;
+    private static final long BEYOND_ANY_FILE = 1L << 62;
     private static final int UNOPENED = Integer.MIN_VALUE;
     private static final int NONE = -1;
 
@@ -35,13 +36,23 @@ final class PolledReads {
         if (!STARTS_TRANSFER || !dst.isDirect() || !backoff.allows()) {
             return false;
         }
-        final long vector = vector(dst);
-        final int descriptor = acquire();
+        final long vector = UnsafeApi.allocateMemory(VECTOR_LENGTH);
+        try {
+            UnsafeApi.putLong(vector, BufferUtil.address(dst) + dst.position());
+            UnsafeApi.putLong(vector + Long.BYTES, dst.remaining());
+            return tryRead(vector, position, dst.remaining());
+        } finally {
+            UnsafeApi.freeMemory(vector);
+        }
+    }
+
+    private boolean tryRead(final long vector, final long position, final int length) {
+        final int descriptor = acquire(vector);
         if (descriptor < 0) {
             return false;
         }
         try {
-            return PosixMemory.readNoWait(descriptor, vector, position) == dst.remaining() || poll(descriptor, vector, position, dst.remaining());
+            return PosixMemory.readNoWait(descriptor, vector, position) == length || poll(descriptor, vector, position, length);
         } finally {
             release();
         }
@@ -60,19 +71,23 @@ final class PolledReads {
         return isRead;
     }
 
-    private static long vector(final ByteBuffer dst) {
-        ByteBuffer vector = VECTOR.get();
-        if (vector == null) {
-            vector = ByteBuffer.allocateDirect(2 * Long.BYTES).order(ByteOrder.nativeOrder());
-            VECTOR.set(vector);
+    /**
+     * A file system without {@code RWF_NOWAIT}, such as overlayfs, fails every read with {@code EOPNOTSUPP}, which must not be taken for a transfer
+     * in progress. A read beyond the end of the file tells them apart: it needs no transfer, and returns 0 where the flag is supported.
+     */
+    private int open(final long vector) {
+        final int descriptor = PosixMemory.openForNoWait(path);
+        if (descriptor >= 0 && PosixMemory.readNoWait(descriptor, vector, BEYOND_ANY_FILE) != 0) {
+            PosixMemory.close(descriptor);
+            return NONE;
         }
-        return BufferUtil.address(vector.putLong(0, BufferUtil.address(dst) + dst.position()).putLong(Long.BYTES, dst.remaining()));
+        return descriptor;
     }
 
     /** The descriptor stays open while it is used, or its number could come to mean another file. */
-    private synchronized int acquire() {
+    private synchronized int acquire(final long vector) {
         if (fd == UNOPENED && !isClosed) {
-            fd = PosixMemory.openForNoWait(path);
+            fd = open(vector);
         }
         if (isClosed || fd < 0) {
             return NONE;
