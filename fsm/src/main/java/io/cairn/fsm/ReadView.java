@@ -1,6 +1,8 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.ValueView;
@@ -20,11 +22,14 @@ public final class ReadView implements AutoCloseable {
     private final long index;
     private final long logTimeMs;
     /** Read again behind what was read of the pages: where another thread closed the view meanwhile, that was not the state. */
+    private final PageMemory memory;
     private volatile Pin pin;
+    private long readCount;
 
     ReadView(final ReadTables tables, final PageArena arena, final Pin pin, final long index, final long logTimeMs) {
         this.tables = new PinnedTables(tables);
         this.queries = new KeyValueQueries(this.tables, arena);
+        this.memory = arena.memory();
         this.pin = pin;
         this.index = index;
         this.logTimeMs = logTimeMs;
@@ -47,7 +52,7 @@ public final class ReadView implements AutoCloseable {
      * @return its id, or -1.
      */
     public int tableId(final String name) {
-        checkOpen();
+        beginRead();
         return tables.userTableId(name);
     }
 
@@ -66,7 +71,7 @@ public final class ReadView implements AutoCloseable {
     public int get(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
         final MutableDirectBuffer target, final int targetOffset, final int capacity) {
-        checkOpen();
+        beginRead();
         final ReadTable table = tables.readTable(tableId);
         if (table == null || keyLength > Limits.KEY_BYTES_MAX) {
             return -1;
@@ -94,7 +99,7 @@ public final class ReadView implements AutoCloseable {
      * @return a cursor before the first row; it has no row where the table is not there.
      */
     public ScanCursor scan(final int tableId, final ScanRange range) {
-        checkOpen();
+        beginRead();
         final ReadTable table = tables.readTable(tableId);
         return cursor.begin(table == null ? null : table.cursor(), range, logTimeMs);
     }
@@ -108,7 +113,7 @@ public final class ReadView implements AutoCloseable {
      * @param reply   reset by the caller.
      */
     public void query(final DirectBuffer request, final int offset, final int length, final Reply reply) {
-        checkOpen();
+        beginRead();
         queries.query(request, offset, length, logTimeMs, reply);
         checkOpen();
     }
@@ -132,5 +137,16 @@ public final class ReadView implements AutoCloseable {
         if (pin == null) {
             throw new IllegalStateException("the read view is closed");
         }
+    }
+
+    void awaitFrames() {
+        memory.awaitFrames();
+    }
+
+    /** The stack must have room to close the guards that the read opens. */
+    private void beginRead() {
+        StackProbe.require(1, readCount++);
+        awaitFrames();
+        checkOpen();
     }
 }

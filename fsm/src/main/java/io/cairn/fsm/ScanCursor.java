@@ -75,6 +75,9 @@ public final class ScanCursor {
         if (cursor == null || isBegun && !isOn) {
             return false;
         }
+        if (owner != null) {
+            owner.awaitFrames();
+        }
         checkOpen();
         final boolean found = toLiveRow();
         checkOpen();

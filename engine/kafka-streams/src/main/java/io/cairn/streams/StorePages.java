@@ -234,8 +234,9 @@ final class StorePages {
         return !isClosed;
     }
 
-    /** Needs no lock. */
+    /** Precedes every operation, and waits while the cache is short of frames. Needs no lock. */
     void checkReadable() {
+        arena().memory().awaitFrames();
         if (isClosed) {
             throw new InvalidStateStoreException("Store " + name + " is currently closed");
         }

@@ -1,2 +1,2 @@
-/** Keeps the units that the JIT compiler works on small. Internal. */
+/** Code that depends on how the JIT compiler works: barriers against inlining, and a probe of the stack. Internal. */
 package io.cairn.fsm.jit;

@@ -104,6 +104,23 @@ public interface PageMemory extends AutoCloseable {
     }
 
     /**
+     * Waits, for a bounded time, while further misses would take a cache beyond its size. Call it before an operation and outside any guard, because
+     * it waits for open guards to end. Any thread; one that is in a {@link #beginBatch() batch} does not wait.
+     */
+    default void awaitFrames() {
+    }
+
+    /**
+     * For a caller whose stack may overflow in {@link #exit(int)}, and which then cannot call any method. It fetches this array beforehand, and ends
+     * a positive guard by incrementing the element with that index while synchronized on the array. Any thread.
+     *
+     * @return the same array every time; null if no guard is positive.
+     */
+    default int[] abandonedGuards() {
+        return null;
+    }
+
+    /**
      * Opens a guard, inside which addresses stay valid. Guards nest, and delay the reuse of memory, so they must be short. Any thread.
      *
      * @return the argument for {@link #exit(int)}.

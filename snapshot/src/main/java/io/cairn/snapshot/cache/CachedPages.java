@@ -1,6 +1,7 @@
 package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.jit.Outlined;
+import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
@@ -55,6 +56,8 @@ public final class CachedPages implements PageMemory {
     private static final int HEAP_BYTES_PER_HINTED_PAGE = 1024;
     private static final int WARM_PAGES = 128;
     private static final int WARM_STEPS = 16_384;
+    /** For the JDK's file I/O, and for loading classes at the first miss. */
+    private static final int MISS_STACK_FRAMES = 5;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
     private static final long ENTRIES_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
     private static final Outlined<CachedPages> REFERENCE = CachedPages::reference;
@@ -173,24 +176,41 @@ public final class CachedPages implements PageMemory {
 
     /** @return the frame; 0 if the entry has changed meanwhile. */
     private long load(final int pageId, final long entry) {
-        final long bytes = read(pageId, entry);
-        return bytes == 0 ? 0 : install(pageId, entry, bytes);
-    }
-
-    /** @return the verified bytes in this thread's buffer; 0 if they could not be read because the entry has changed. */
-    private long read(final int pageId, final long entry) {
-        final long bytes = locations.tryRead(pageId);
-        return bytes != 0 ? bytes : locations.readAgain(pageId, () -> entry(pageId) == entry);
-    }
-
-    private long install(final int pageId, final long entry, final long bytes) {
-        final long frame = isBackSoon(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
-        UnsafeApi.copyMemory(bytes, frame, pool.pageSize);
-        if (replace(pageId, entry, frame | CLEAN)) {
-            return frame;
+        // An overflow further on would lose a frame or a descriptor. A batch is run by a thread whose stack was checked for all of it.
+        if (!isInBatch(threadId())) {
+            StackProbe.require(MISS_STACK_FRAMES, pageId);
         }
-        pool.giveBack(frame);
-        return 0;
+        if (!VirtualThreads.isCurrent()) {
+            return readAndInstall(pageId, entry);
+        }
+        pool.throttle.beginVirtualMiss();
+        try {
+            return readAndInstall(pageId, entry);
+        } finally {
+            pool.throttle.endVirtualMiss();
+        }
+    }
+
+    private long readAndInstall(final int pageId, final long entry) {
+        final long frame = acquire(pageId, entry);
+        boolean isInstalled = false;
+        try {
+            isInstalled = read(pageId, entry, frame) && replace(pageId, entry, frame | CLEAN);
+            return isInstalled ? frame : 0;
+        } finally {
+            if (!isInstalled) {
+                pool.giveBack(frame);
+            }
+        }
+    }
+
+    /** @return true if the verified page is at the address; false if it could not be read because the entry has changed. */
+    private boolean read(final int pageId, final long entry, final long address) {
+        return locations.tryRead(pageId, address) || locations.readAgain(pageId, address, () -> entry(pageId) == entry);
+    }
+
+    private long acquire(final int pageId, final long entry) {
+        return isBackSoon(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
     }
 
     /** Whether a cache that kept every page it read would still have had this one. The sequence of an absent entry dates its eviction. */
@@ -210,17 +230,20 @@ public final class CachedPages implements PageMemory {
 
     @Override
     public void copyTo(final int pageId, final long address) {
-        long bytes = 0;
-        while (bytes == 0) {
+        while (true) {
+            final long entry;
             final int guard = enter();
             try {
-                final long entry = entry(pageId);
-                bytes = entry > 0 ? entry & ADDRESS : (entry & VOID) != 0 ? zeroFrame : read(pageId, entry);
-                if (bytes != 0) {
-                    UnsafeApi.copyMemory(bytes, address, pool.pageSize);
+                entry = entry(pageId);
+                if (!isOnDisk(entry)) {
+                    UnsafeApi.copyMemory(entry > 0 ? entry & ADDRESS : zeroFrame, address, pool.pageSize);
+                    return;
                 }
             } finally {
                 exit(guard);
+            }
+            if (read(pageId, entry, address)) {
+                return;
             }
         }
     }
@@ -265,10 +288,21 @@ public final class CachedPages implements PageMemory {
     }
 
     @Override
+    public void awaitFrames() {
+        if (pool.throttle.isEngaged() && !isInBatch(threadId())) {
+            pool.throttle.await();
+        }
+    }
+
+    @Override
+    public int[] abandonedGuards() {
+        return pool.grace.abandoned();
+    }
+
+    @Override
     public int enter() {
         final long threadId = threadId();
-        if (threadId != lastBatchThreadId || threadId != batch[THREAD]) {
-            pool.yieldIfOverdrawn();
+        if (!isInBatch(threadId)) {
             return pool.grace.enter(threadId);
         }
         batch[COUNT]++;
@@ -308,6 +342,10 @@ public final class CachedPages implements PageMemory {
             pool.batchedGuards.getAndAdd(batch[COUNT]);
             batch[COUNT] = 0;
         }
+    }
+
+    private boolean isInBatch(final long threadId) {
+        return threadId == lastBatchThreadId && threadId == batch[THREAD];
     }
 
     private void releaseBatchGuard() {
@@ -352,7 +390,11 @@ public final class CachedPages implements PageMemory {
     public void preload(final int pageId, final long bytes) {
         final long entry = entry(pageId);
         if (isOnDisk(entry)) {
-            install(pageId, entry, bytes);
+            final long frame = acquire(pageId, entry);
+            UnsafeApi.copyMemory(bytes, frame, pool.pageSize);
+            if (!replace(pageId, entry, frame | CLEAN)) {
+                pool.giveBack(frame);
+            }
         }
     }
 

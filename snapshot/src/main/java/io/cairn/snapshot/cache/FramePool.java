@@ -22,8 +22,8 @@ import java.util.stream.LongStream;
  * The frames that go back are those with the highest addresses, and clean pages are moved out of them first. Returning the free frames wherever they
  * lie would split every huge page of the cache.
  * <p>
- * Nobody waits for a frame: if none can be evicted or reused yet, the pool exceeds its capacity and returns the excess later. Any thread; the lock of
- * this object is never held during I/O.
+ * An operation that has begun never waits for a frame: if none can be evicted or reused yet, the pool exceeds its capacity and returns the excess
+ * later. The {@link MissThrottle} delays new operations before that happens. Any thread; the lock of this object is never held during I/O.
  */
 public final class FramePool {
     private static final int RESERVE_FRAMES_MAX = 8192;
@@ -37,6 +37,7 @@ public final class FramePool {
 
     final int pageSize;
     final GracePeriods grace = new GracePeriods();
+    final MissThrottle throttle = new MissThrottle(grace, this::tryReclaim, MissThrottle.STALL_NS);
     /** Mapped frames of live pages that no snapshot holds; of retired such pages; of free pages. */
     final AtomicLong dirty = new AtomicLong();
     final AtomicLong retained = new AtomicLong();
@@ -68,13 +69,7 @@ public final class FramePool {
     private long mapped;
     private long resident;
     private long evictions;
-    /** Read by every guard, so written only when it changes. */
-    private final Flag overdrawn = new Flag();
-
-    /** Keeps a flag off the cache lines that the lock's holder writes. */
-    private static final class Flag {
-        private volatile boolean isSet;
-    }
+    private long probationEvictions;
 
     public FramePool(final ExtentSource source, final int extentBytes, final int pageSize, final long capacityBytes, final boolean hugePages) {
         memory = new FrameMemory(source, extentBytes, pageSize, hugePages);
@@ -130,6 +125,11 @@ public final class FramePool {
         return evictions;
     }
 
+    /** Of the evicted pages, those that were on {@link Probation}. */
+    public synchronized long probationEvictionCount() {
+        return probationEvictions;
+    }
+
     /** @return a frame of zeros that is never written. */
     synchronized long register(final CachedPages member) {
         if (zeroFrame == 0) {
@@ -172,8 +172,8 @@ public final class FramePool {
         if (mapped >= capacity - reserve) {
             evict(false);
         }
-        if (free.size() == 0) {
-            advance();
+        if ((free.size() == 0 || isShortOfFrames()) && !tryReclaim()) {
+            throttle.engage();
         }
         final long frame = free.size() == 0 ? grow() : free.takeLowFirst();
         mapped++;
@@ -195,16 +195,16 @@ public final class FramePool {
         free.add(frame);
     }
 
-    /** A thread that was descheduled inside a guard keeps frames from being reused. Others let it run before they take more. */
-    void yieldIfOverdrawn() {
-        if (overdrawn.isSet) {
-            synchronized (this) {
-                advance();
-            }
-            if (overdrawn.isSet) {
-                Thread.yield();
-            }
-        }
+    /** @return false if the pool is still short of frames. */
+    private synchronized boolean tryReclaim() {
+        advance();
+        return !isShortOfFrames();
+    }
+
+    /** Whether frames that wait for a grace period take most of the reserve. The rest of it is for the operations that have begun. */
+    private boolean isShortOfFrames() {
+        final int pending = waiting.size() + unmapped.size();
+        return pending > BATCH_FRAMES_MAX && mapped + pending > capacity - reserve / 4;
     }
 
     /** Has {@link #doWork} keep so much memory ready for new pages, as far as the capacity allows. */
@@ -336,6 +336,7 @@ public final class FramePool {
         final int before = unmapped.size();
         if (!isIdleOnly) {
             probation.evict(unmapped, before + wanted);
+            probationEvictions += unmapped.size() - before;
         }
         for (int step = 0; step < HAND_STEPS_MAX && unmapped.size() - before < wanted; step++) {
             final CachedPages member = members.get(handMember < members.size() ? handMember : 0);
@@ -365,10 +366,6 @@ public final class FramePool {
                 unmapped = emptied;
                 grace.begin();
             }
-        }
-        final boolean isOverdrawn = waiting.size() + unmapped.size() > Math.max(reserve, BATCH_FRAMES_MAX);
-        if (isOverdrawn != overdrawn.isSet) {
-            overdrawn.isSet = isOverdrawn;
         }
     }
 

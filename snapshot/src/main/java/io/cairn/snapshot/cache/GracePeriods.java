@@ -22,6 +22,8 @@ final class GracePeriods {
     private static final long OPEN_MASK = (1L << OPEN_BITS) - 1;
 
     private final AtomicLongArray counters = new AtomicLongArray((STRIPES + 1) * STRIPE_LONGS);
+    /** By guard: exits that a thread had no stack left for. Guarded by its own monitor. */
+    private final int[] abandoned = new int[counters.length()];
     private volatile int phase;
 
     /** Any thread. @return the guard, which is positive. */
@@ -34,12 +36,21 @@ final class GracePeriods {
             if (seen == phase) {
                 return guard;
             }
-            exit(guard);
+            // Not exit(): this needs no more stack than the increment did.
+            counters.getAndAdd(guard, -1);
         }
     }
 
     void exit(final int guard) {
         counters.getAndAdd(guard, -1);
+    }
+
+    int[] abandoned() {
+        return abandoned;
+    }
+
+    int phase() {
+        return phase;
     }
 
     /** Whether an open guard keeps the current grace period from ending. */
@@ -51,11 +62,23 @@ final class GracePeriods {
     boolean isOver() {
         final int parity = ~phase & 1;
         for (int stripe = 1; stripe <= STRIPES; stripe++) {
-            if ((counters.get(stripe * STRIPE_LONGS + parity) & OPEN_MASK) != 0) {
+            final int guard = stripe * STRIPE_LONGS + parity;
+            if ((counters.get(guard) & OPEN_MASK) != 0 && !exitAbandoned(guard)) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** @return true if no other guard is open on that counter. */
+    private boolean exitAbandoned(final int guard) {
+        synchronized (abandoned) {
+            if (abandoned[guard] != 0) {
+                counters.getAndAdd(guard, -abandoned[guard]);
+                abandoned[guard] = 0;
+            }
+        }
+        return (counters.get(guard) & OPEN_MASK) == 0;
     }
 
     /** Under the pool's lock, and only if {@link #isOver()}. */

@@ -10,7 +10,6 @@ import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
-import org.agrona.BufferUtil;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -45,8 +44,6 @@ public final class PageLocations {
     /** Many, because prefetches that work leave no slow read to renew them. */
     private static final int PREFETCHES_PER_DEVICE_READ = 1 << 16;
     private static final int PREFETCHES_REMEMBERED = 256;
-    /** Holds a JDK type only: a class of Cairn's in an application's thread would keep its class loader alive. */
-    private static final ThreadLocal<ByteBuffer> BUFFER = new ThreadLocal<>();
 
     private final int pageSize;
     private final boolean isPolling;
@@ -250,31 +247,31 @@ public final class PageLocations {
         files.clear();
     }
 
-    /** @return the address of the verified page in this thread's buffer; 0 if anything failed. */
-    long tryRead(final int pageId) {
+    /** @return true if the verified page is at the address; false if anything failed. */
+    boolean tryRead(final int pageId, final long address) {
         final long startNs = System.nanoTime();
-        final long bytes = read(pageId, null);
+        final boolean isRead = read(pageId, address, null);
         if (System.nanoTime() - startNs > DEVICE_READ_NS) {
             prefetchCredit = PREFETCHES_PER_DEVICE_READ;
         }
-        return bytes;
+        return isRead;
     }
 
     /**
      * After {@link #tryRead} failed.
      *
-     * @return as there; 0 only if the page is no longer wanted.
+     * @return as there; false only if the page is no longer wanted.
      * @throws DamagedPageException if it is wanted and cannot be read.
      */
-    synchronized long readAgain(final int pageId, final BooleanSupplier isWanted) {
+    synchronized boolean readAgain(final int pageId, final long address, final BooleanSupplier isWanted) {
         final OpenFile file = fileOf(pageId);
         final Findings findings = new Findings(file == null ? "" : file.snapshot);
-        long bytes = 0;
-        for (int attempt = 0; attempt < ATTEMPTS && bytes == 0 && isWanted.getAsBoolean(); attempt++) {
-            bytes = read(pageId, findings);
+        boolean isRead = false;
+        for (int attempt = 0; attempt < ATTEMPTS && !isRead && isWanted.getAsBoolean(); attempt++) {
+            isRead = read(pageId, address, findings);
         }
-        if (bytes != 0 || !isWanted.getAsBoolean()) {
-            return bytes;
+        if (isRead || !isWanted.getAsBoolean()) {
+            return isRead;
         }
         if (file == null) {
             throw new IllegalStateException("page " + pageId + " is neither in memory nor in a snapshot");
@@ -298,43 +295,34 @@ public final class PageLocations {
         }
     }
 
-    private long read(final int pageId, final Findings findings) {
+    private boolean read(final int pageId, final long address, final Findings findings) {
         final Extent extent = extentOf(pageId);
         final OpenFile file = extent == null ? null : extent.files[pageId & EXTENT_MASK];
         if (file == null) {
-            return 0;
+            return false;
         }
         final long place = extent.places[pageId & EXTENT_MASK];
         final long position = PageFile.position((int)place, pageSize);
-        final ByteBuffer buffer = buffer();
+        final ByteBuffer buffer = FrameBuffer.wrap(address, pageSize);
         String failure;
         try {
-            final boolean isPolled = isPolling && findings == null && file.file.tryReadPolling(position, buffer);
+            // Polling yields, which would put a virtual thread and its open guard at the end of the scheduler's queue.
+            final boolean isPolled = isPolling && findings == null && !VirtualThreads.isCurrent() && file.file.tryReadPolling(position, buffer);
             failure = isPolled || file.file.read(position, buffer) == pageSize ? null : "the file ends before the page";
         } catch (final StorageException ex) {
             failure = ex.getMessage();
         }
-        final long address = BufferUtil.address(buffer);
         final int stated = (int)(place >>> Integer.SIZE);
         final int computed = Checksums.of(address, pageSize);
         if (failure == null && computed == stated && PageDescriptor.pageId(address) == pageId) {
-            return address;
+            return true;
         }
         if (findings != null && failure == null && computed != stated) {
             findings.addChecksum(PageFile.FILE_NAME, position, pageId, pageSize, computed, stated);
         } else if (findings != null) {
             findings.add(PageFile.FILE_NAME, position, pageId, failure != null ? failure : "it says it is page " + PageDescriptor.pageId(address));
         }
-        return 0;
-    }
-
-    private ByteBuffer buffer() {
-        ByteBuffer buffer = BUFFER.get();
-        if (buffer == null || buffer.capacity() < pageSize) {
-            buffer = ByteBuffer.allocateDirect(pageSize);
-            BUFFER.set(buffer);
-        }
-        return buffer.clear().limit(pageSize);
+        return false;
     }
 
     private OpenFile fileOf(final int pageId) {

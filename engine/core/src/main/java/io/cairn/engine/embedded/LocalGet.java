@@ -66,13 +66,24 @@ final class LocalGet {
     }
 
     private int copy(final OptimisticTree tree, final long version, final byte[] key) {
+        final int[] abandoned = tree.arena().memory().abandonedGuards();
         final int guard = tree.arena().enter();
         try {
             return tree.copyIfCached(version, key, body.byteArray());
         } catch (final DamagedPageException damaged) {
             return OptimisticTree.CONFLICT;
         } finally {
-            tree.arena().exit(guard);
+            try {
+                tree.arena().exit(guard);
+            } catch (final StackOverflowError overflow) {
+                // No method can be called here. A guard that stayed open would keep the cache from reusing any frame.
+                if (guard > 0) {
+                    synchronized (abandoned) {
+                        abandoned[guard]++;
+                    }
+                }
+                throw overflow;
+            }
         }
     }
 

@@ -6,13 +6,16 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.StoredValue;
+import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticCursor;
 import io.cairn.fsm.page.OptimisticTree;
+import io.cairn.fsm.page.PageMemory;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -33,6 +36,10 @@ public final class LocalReads {
     /** In steps of {@link Backoff}: about 10 ms, enough for a writer that lost its core in the middle of an entry. */
     private static final int WAIT_STEPS_MAX = 500;
     private static final int EXPIRY_OFFSET = 1;
+    /** A guard keeps every frame that is read inside it, so a long scan takes several. */
+    private static final int ROWS_PER_GUARD = 32;
+    /** Enough to close a guard and to start a prefetch. A miss checks the stack for itself. */
+    private static final int STACK_FRAMES = 5;
 
     private final Supplier<LiveState> states;
     private final boolean needsReadIndex;
@@ -107,6 +114,8 @@ public final class LocalReads {
         final LiveState state = states.get();
         final OptimisticTree tree = state == null ? null : state.tree(tableId);
         if (tree != null && tree.arena().memory().exceedsCache() && isValid(key)) {
+            requireStack();
+            tree.arena().memory().awaitFrames();
             final long version = state.version();
             final int guard = tree.arena().enter();
             try {
@@ -146,14 +155,12 @@ public final class LocalReads {
         final int longestBound = Math.max(Math.max(range.prefix().length, range.after().length), Math.max(range.from().length, range.to().length));
         final KeyBounds bounds = KeyBounds.of(range);
         return read(tableId, bounds::contains, (state, tree, buffered, version, timeMs) -> {
-            final int guard = tree.arena().enter();
+            requireStack();
+            final PageBuilder page = new PageBuilder(range, buffered, Math.min(bytesMax, pageBytesMax));
             try {
-                final PageBuilder page = new PageBuilder(range, buffered, Math.min(bytesMax, pageBytesMax));
                 return scan(tree, version, timeMs, bounds, range.isReversed(), page) ? new IndexedPage(state.indexOf(version), page.build()) : null;
             } catch (final DamagedPageException damaged) {
                 return null;
-            } finally {
-                tree.arena().exit(guard);
             }
         }, longestBound <= Limits.KEY_BYTES_MAX);
     }
@@ -193,34 +200,58 @@ public final class LocalReads {
         final byte[] start = isReversed ? bounds.high() : bounds.low();
         final OptimisticCursor cursor = new OptimisticCursor(tree, version, isReversed);
         final long[] expiryMs = new long[1];
-        for (long entry = cursor.seek(start.length == 0 ? null : start); entry != OptimisticTree.ABSENT; entry = cursor.next()) {
-            final byte[] key = entry == OptimisticTree.CONFLICT ? null : tree.key(version, entry);
-            if (key == null) {
-                return false;
-            }
-            if (!(isReversed ? bounds.contains(key) : bounds.isBelowHigh(key))) {
-                break;
-            }
-            final byte[] value = value(tree, version, entry, timeMs, expiryMs);
-            if (value == DECLINED) {
-                return false;
-            }
-            if (value != null && !page.add(key, value, expiryMs[0])) {
-                break;
+        long entry = OptimisticTree.ABSENT;
+        for (boolean isFirst = true; isFirst || entry != OptimisticTree.ABSENT; isFirst = false) {
+            tree.arena().memory().awaitFrames();
+            final int guard = tree.arena().enter();
+            try {
+                entry = isFirst ? cursor.seek(start.length == 0 ? null : start) : entry;
+                for (int row = 0; row < ROWS_PER_GUARD && entry != OptimisticTree.ABSENT; row++, entry = cursor.next()) {
+                    final byte[] key = entry == OptimisticTree.CONFLICT ? null : tree.key(version, entry);
+                    if (key == null) {
+                        return false;
+                    }
+                    if (!(isReversed ? bounds.contains(key) : bounds.isBelowHigh(key))) {
+                        return true;
+                    }
+                    final byte[] value = value(tree, version, entry, timeMs, expiryMs);
+                    if (value == DECLINED || value != null && !page.add(key, value, expiryMs[0])) {
+                        return value != DECLINED;
+                    }
+                }
+            } finally {
+                tree.arena().exit(guard);
             }
         }
         return true;
     }
 
+    private static void requireStack() {
+        StackProbe.require(STACK_FRAMES, ThreadLocalRandom.current().nextInt());
+    }
+
     /** A damaged page is left to the pipeline, which waits for the state to be rebuilt. */
     private static byte[] find(final OptimisticTree tree, final long version, final byte[] key, final long timeMs, final long[] expiryOut) {
+        final PageMemory memory = tree.arena().memory();
+        memory.awaitFrames();
+        final int[] abandoned = memory.abandonedGuards();
         final int guard = tree.arena().enter();
         try {
             return value(tree, version, tree.find(version, key), timeMs, expiryOut);
         } catch (final DamagedPageException damaged) {
             return DECLINED;
         } finally {
-            tree.arena().exit(guard);
+            try {
+                tree.arena().exit(guard);
+            } catch (final StackOverflowError overflow) {
+                // No method can be called here. A guard that stayed open would keep the cache from reusing any frame.
+                if (guard > 0) {
+                    synchronized (abandoned) {
+                        abandoned[guard]++;
+                    }
+                }
+                throw overflow;
+            }
         }
     }
 
