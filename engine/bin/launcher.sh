@@ -115,6 +115,43 @@ ensure_charset() {
     { export LC_ALL=$locale; } 2>/dev/null
 }
 
+# Prints the JVM options in its argument, one a line, with those of the files that they name. The second argument bounds the nesting of files.
+expand_options() {
+    local rest=$1 word file
+    local pattern='^[[:space:]]*(("[^"]*"|'"'[^']*'"'|[^[:space:]])+)(.*)$'
+    while [[ $rest =~ $pattern ]]; do
+        word=${BASH_REMATCH[1]//[\"\']/} rest=${BASH_REMATCH[3]}
+        case $word in
+            @* | -XX:VMOptionsFile=* | -XX:Flags=*)
+                [[ $word == @* ]] && file=${word#@} || file=${word#*=}
+                # Only a regular file: a pipe could not be read again by Java.
+                if [ "$2" -gt 0 ] && [ -f "$file" ] && [ -r "$file" ]; then
+                    expand_options "$(sed 's/#.*//' "$file")" $(($2 - 1))
+                fi
+                ;;
+            *) printf '%s\n' "$word" ;;
+        esac
+    done
+}
+
+# Java refuses two collectors. If the environment chooses another one, ours leaves the flags, with the young generation that was sized for it.
+yield_collector() {
+    local options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JVM_OPTS:-} ${_JAVA_OPTIONS:-}" word chosen= kept=()
+    [[ $options == *[![:space:]]* ]] || return 0
+    while read -r word; do
+        [[ ! $word =~ ^(-XX:)?\+(Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC)$ ]] || chosen=-XX:+${BASH_REMATCH[2]}
+        [ "$word" != -XX:+AggressiveHeap ] || chosen=-XX:+UseParallelGC
+    done <<<"$(expand_options "$options" 2)"
+    [[ -n $chosen && " ${flags[*]} " != *" $chosen "* ]] || return 0
+    for word in "${flags[@]}"; do
+        case $word in
+            -XX:+Use*GC | -Xmn*) ;;
+            *) kept+=("$word") ;;
+        esac
+    done
+    flags=("${kept[@]}")
+}
+
 launch() {
     name=$1 module=$2
     local main=$3
@@ -148,6 +185,7 @@ launch() {
     fi
     [ "$java_version" -lt 24 ] || needed="$needed --sun-misc-unsafe-memory-access=allow"
     ensure_charset
+    yield_collector
     # shellcheck disable=SC2086 # flags are words
     # Libraries log through SLF4J; that nothing listens is not worth a line on standard error.
     exec "$java" $needed -Dslf4j.internal.verbosity=ERROR "${flags[@]}" ${CAIRN_JVM_OPTS:-} -cp "$class_path" "$main" "$@"

@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A member in a process of its own: {@code cairn node} with the class path and the flags of this JVM. Only this process is ever signalled, by its
@@ -23,6 +25,7 @@ public final class MemberProcess implements AutoCloseable {
         "-XX:+UseSerialGC", "-Xmn16m", "-XX:+PerfDisableSharedMem", "-XX:+UnlockDiagnosticVMOptions", "-XX:GuaranteedSafepointInterval=300000",
         "-XX:PerMethodTrapLimit=0", "-XX:PerBytecodeTrapLimit=0", "-XX:-UseTypeSpeculation", "-XX:InlineSmallCode=1000",
         "-XX:ThreadPriorityPolicy=1", "-XX:CompilerThreadPriority=0");
+    private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC");
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long END_S = 60;
     private static final int TAIL_LINES = 6;
@@ -86,7 +89,10 @@ public final class MemberProcess implements AutoCloseable {
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
             .filter(flag -> flag.startsWith("--add-") || flag.startsWith("--enable-") || flag.startsWith("--sun-misc-")).forEach(words::add);
         words.add("-Dslf4j.internal.verbosity=ERROR");
-        words.addAll(jvmFlags);
+        // The child inherits these variables, and Java refuses two collectors.
+        final boolean isCollectorChosen = Stream.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS").map(System::getenv)
+            .anyMatch(options -> options != null && COLLECTOR.matcher(options).find());
+        jvmFlags.stream().filter(flag -> !isCollectorChosen || !COLLECTOR.matcher(flag).matches()).forEach(words::add);
         words.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass));
         return words;
     }

@@ -4,6 +4,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -74,6 +76,18 @@ class LauncherTest {
         assertEquals(0, run.code(), run.err());
         assertTrue(run.out().contains(", flags present\n"), run.out());
         assertEquals("", run.err());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "CAIRN_JVM_OPTS, -XX:+UseG1GC, G1", "JAVA_TOOL_OPTIONS, -Da=b \"-XX:+UseZGC\", The Z", "_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel",
+        "JDK_JAVA_OPTIONS, @FILE, G1", "CAIRN_JVM_OPTS, -XX:VMOptionsFile=FILE, G1", "JAVA_TOOL_OPTIONS, -Da=\"b -XX:+UseG1GC c\", Serial"})
+    void shouldUseTheCollectorThatTheEnvironmentChooses(final String variable, final String options, final String collector)
+        throws IOException, InterruptedException {
+        final Path file = Files.writeString(dir.resolve("options"), "-Xmx128m\n-XX:+UseG1GC\n");
+        final Run run = run(Map.of(variable, options.replace("FILE", file.toString()) + " -Xlog:gc"), "--version");
+        assertEquals(0, run.code(), run.err());
+        assertTrue(run.out().contains("Using " + collector), run.out());
     }
 
     @Test
