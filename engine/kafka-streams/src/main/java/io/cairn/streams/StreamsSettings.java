@@ -5,6 +5,7 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.streams.StreamsConfig;
 
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.util.Map;
 
 /**
@@ -35,6 +36,8 @@ record StreamsSettings(
     private static final long INTERVAL_MS = 60_000;
     private static final long CHANGED_BYTES = 64L << 20;
     private static final long BYTES_PER_SECOND = 128L << 20;
+    /** Read once, because a process may open thousands of stores. */
+    private static final long GROUP_BYTES = ControlGroup.memoryBytes(Path.of("/"));
 
     static StreamsSettings of(final Map<String, Object> configuration) {
         return new StreamsSettings(
@@ -51,7 +54,7 @@ record StreamsSettings(
     /** Half of what the machine, or its container, has beside the heap. */
     private static long defaultMemoryBytes() {
         final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        return Math.max(MEMORY_MIN, (system.getTotalMemorySize() - Runtime.getRuntime().maxMemory()) / 2);
+        return Math.max(MEMORY_MIN, (Math.min(system.getTotalMemorySize(), GROUP_BYTES) - Runtime.getRuntime().maxMemory()) / 2);
     }
 
     private static long number(final Map<String, Object> configuration, final String key, final long otherwise, final long least) {

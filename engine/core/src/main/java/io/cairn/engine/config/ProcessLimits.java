@@ -11,7 +11,7 @@ import java.util.List;
  * What the system lets this process have, where that is less than what the machine has: a container's limits. Memory is that of the control groups of
  * the process, of either version, and of all groups around them that can be seen; cores are those that Java counts, which knows affinity and quotas.
  *
- * @param memoryBytes  that the process and its neighbours in the group may take before one of them is killed; {@link #UNLIMITED} for all there is.
+ * @param memoryBytes  that the process and its neighbours in the group may take before they are throttled or killed; {@link #UNLIMITED} if none.
  * @param freeBytes    of these, what is not taken, or taken by cached files only.
  * @param cores        for this process.
  * @param machineCores that the machine has.
@@ -91,8 +91,8 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         final List<String> statistics = lines(group.resolve("memory.stat"));
         // The first version tells what groups that cannot be seen allow.
         final long limit = Math.min(
-            Math.min(first(group.resolve("memory.max")), first(group.resolve("memory.limit_in_bytes"))),
-            statistic(statistics, "hierarchical_memory_limit", UNLIMITED));
+            Math.min(first(group.resolve("memory.max")), first(group.resolve("memory.high"))),
+            Math.min(first(group.resolve("memory.limit_in_bytes")), statistic(statistics, "hierarchical_memory_limit", UNLIMITED)));
         if (limit >= memoryBytes) {
             return this;
         }
@@ -129,7 +129,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         }
     }
 
-    /** @return whether the system kills this process before the machine's memory ends. */
+    /** @return whether the system throttles or kills this process before the machine's memory ends. */
     public boolean isMemoryLimited() {
         return memoryBytes != UNLIMITED;
     }

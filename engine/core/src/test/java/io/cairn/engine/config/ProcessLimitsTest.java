@@ -49,6 +49,17 @@ class ProcessLimitsTest {
     }
 
     @Test
+    void shouldTakeTheThrottlingLimitWhenItIsTheLowest() throws IOException {
+        given("proc/self/cgroup", "0::/slice/app\n");
+        given("proc/self/mountinfo", "41 31 0:38 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n");
+        given("sys/fs/cgroup/slice/app/memory.max", Long.toString(600 * MIB));
+        given("sys/fs/cgroup/slice/app/memory.high", "max\n");
+        assertEquals(600 * MIB, ProcessLimits.of(system).memoryBytes());
+        given("sys/fs/cgroup/slice/memory.high", Long.toString(400 * MIB));
+        assertEquals(400 * MIB, ProcessLimits.of(system).memoryBytes());
+    }
+
+    @Test
     void shouldReadTheFirstVersionAsAContainerSeesIt() throws IOException {
         given("proc/self/cgroup", "5:cpu,cpuacct:/docker/ab\n4:memory:/docker/ab\n0::/\n");
         given("proc/self/mountinfo", "35 31 0:32 /docker/ab /sys/fs/cgroup/memory ro,relatime - cgroup cgroup rw,memory\n");
