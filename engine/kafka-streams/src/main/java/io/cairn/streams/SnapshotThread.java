@@ -48,6 +48,18 @@ final class SnapshotThread implements Runnable {
 
     @Override
     public void run() {
+        while (true) {
+            try {
+                serveWhileThereAreStores();
+                return;
+            } catch (final OutOfMemoryError heapFull) {
+                // No other thread would take this one's place.
+                pause(IDLE_NS);
+            }
+        }
+    }
+
+    private void serveWhileThereAreStores() {
         for (List<StoreSnapshots> stores = nextRound(); !stores.isEmpty(); stores = nextRound()) {
             boolean isBusy = false;
             for (final StoreSnapshots store : stores) {
@@ -61,8 +73,9 @@ final class SnapshotThread implements Runnable {
 
     private static List<StoreSnapshots> nextRound() {
         synchronized (STORES) {
-            isRunning = !STORES.isEmpty();
-            return List.copyOf(STORES);
+            final List<StoreSnapshots> stores = List.copyOf(STORES);
+            isRunning = !stores.isEmpty();
+            return stores;
         }
     }
 
