@@ -6,17 +6,16 @@ import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.PosixMemory;
 import io.cairn.wal.io.SystemPages;
-import org.agrona.BufferUtil;
+import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Extents in anonymous memory, mapped directly so that the kernel zeroes pages when they are touched and not before, and advised for huge
- * pages where asked (aligned to them, or the advice would be in vain). Where the POSIX layer could not be loaded, direct byte buffers
- * serve, without huge pages.
+ * pages where asked (aligned to them, or the advice would be in vain). Where the POSIX layer could not be loaded, they come from the
+ * C heap, without huge pages, and stay until this is unreachable.
  *
  * <p>The memory goes back when this is closed, the addresses when nobody can reach them any more ({@link PosixMemory#vacate}).
  *
@@ -24,10 +23,11 @@ import java.util.List;
  */
 public final class AnonymousExtentSource implements ExtentSource {
     private static final long HUGE_PAGE = SystemPages.CURRENT.hugeSizeBytes();
+    private static final long UNCOLLECTED_BYTES_MAX = 64L << 20;
 
     private final boolean hugePages;
     private final Mappings mappings = new Mappings();
-    private final List<ByteBuffer> buffers = new ArrayList<>();
+    private final List<NativeBlock> blocks = new ArrayList<>();
     private boolean closed;
 
     /**
@@ -67,18 +67,24 @@ public final class AnonymousExtentSource implements ExtentSource {
         if (closed) {
             return 0;
         }
-        return PosixMemory.isAvailable() ? map(lengthBytes) : allocateBuffer(lengthBytes);
+        return PosixMemory.isAvailable() ? map(lengthBytes) : allocateBlock(lengthBytes);
     }
 
-    private long allocateBuffer(final int lengthBytes) {
-        final ByteBuffer buffer;
+    private long allocateBlock(final int lengthBytes) {
+        if (blocks.isEmpty() && NativeBlock.totalBytes() > UNCOLLECTED_BYTES_MAX) {
+            // Only a collection frees the extents of closed engines, and the heap may be too quiet for one. The JDK does the same for direct buffers.
+            System.gc();
+        }
+        final NativeBlock block;
         try {
-            buffer = BufferUtil.allocateDirectAligned(lengthBytes, SystemPages.CURRENT.sizeBytes());
+            block = new NativeBlock((long)lengthBytes + SystemPages.CURRENT.sizeBytes());
         } catch (final OutOfMemoryError ex) {
             return 0;
         }
-        buffers.add(buffer);
-        return BufferUtil.address(buffer);
+        blocks.add(block);
+        final long address = SystemPages.CURRENT.alignUp(block.address());
+        UnsafeApi.setMemory(address, lengthBytes, (byte)0);
+        return address;
     }
 
     private long map(final int lengthBytes) {

@@ -1,9 +1,11 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.memory.NativeBlock;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.BufferUtil;
+import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
@@ -22,16 +24,16 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * <p>Owner: one thread; the payload may be read by several once it is loaded. {@link #close} frees the memory.
  */
 final class CheckedBlocksReader implements AutoCloseable {
-    private static final int BLOCKS_PER_READ = 256;
+    private static final int BLOCKS_PER_READ = 32;
 
-    private final ByteBuffer memory;
+    /** Not a direct buffer, because its length grows with the state. */
+    private final NativeBlock memory;
     private final UnsafeBuffer payload;
-    private final boolean valid;
+    private boolean valid;
 
-    private CheckedBlocksReader(final ByteBuffer memory, final boolean valid) {
-        this.memory = memory;
-        this.payload = new UnsafeBuffer(memory);
-        this.valid = valid;
+    private CheckedBlocksReader(final int lengthBytes) {
+        memory = new NativeBlock(lengthBytes);
+        payload = new UnsafeBuffer(memory.address(), lengthBytes);
     }
 
     /**
@@ -48,21 +50,22 @@ final class CheckedBlocksReader implements AutoCloseable {
         final long blocks = expected.lengthBytes() / BLOCK_LENGTH;
         if (expected.lengthBytes() % BLOCK_LENGTH != 0 || blocks < 1 || blocks * PAYLOAD_LENGTH > Integer.MAX_VALUE - 8) {
             findings.add(expected.name(), 0, -1, "a length of " + expected.lengthBytes() + " bytes is impossible for an index");
-            return new CheckedBlocksReader(ByteBuffer.allocateDirect(8), false);
+            return new CheckedBlocksReader(0);
         }
         try (StorageFile file = io.open(dir.resolve(expected.name()), OpenMode.READ)) {
             if (file.size() != expected.lengthBytes()) {
                 findings.add(expected.name(), Math.min(file.size(), expected.lengthBytes()), -1,
                     "the file has " + file.size() + " bytes, the manifest says " + expected.lengthBytes());
-                return new CheckedBlocksReader(ByteBuffer.allocateDirect(8), false);
+                return new CheckedBlocksReader(0);
             }
-            final ByteBuffer memory = ByteBuffer.allocateDirect((int)blocks * PAYLOAD_LENGTH);
-            final int checksum = readBlocks(file, expected.name(), (int)blocks, new UnsafeBuffer(memory), findings);
+            final CheckedBlocksReader reader = new CheckedBlocksReader((int)blocks * PAYLOAD_LENGTH);
+            final int checksum = readBlocks(file, expected.name(), (int)blocks, reader.payload, findings);
             if (findings.total() == before && checksum != expected.checksum()) {
                 findings.add(expected.name(), 0, -1, "every block is intact, but the file is not the one the manifest names: checksum " +
                     Checksums.hex(checksum) + ", the manifest says " + Checksums.hex(expected.checksum()));
             }
-            return new CheckedBlocksReader(memory, findings.total() == before);
+            reader.valid = findings.total() == before;
+            return reader;
         }
     }
 
@@ -108,7 +111,9 @@ final class CheckedBlocksReader implements AutoCloseable {
 
     int[] getInts(final int offset, final int count) {
         final int[] values = new int[count];
-        memory.slice(offset, count * Integer.BYTES).order(LITTLE_ENDIAN).asIntBuffer().get(values);
+        payload.boundsCheck(offset, count * Integer.BYTES);
+        // Cairn runs on little-endian machines only.
+        UnsafeApi.copyMemory(null, payload.addressOffset() + offset, values, UnsafeApi.arrayBaseOffset(int[].class), (long)count * Integer.BYTES);
         return values;
     }
 
@@ -129,6 +134,6 @@ final class CheckedBlocksReader implements AutoCloseable {
     @Override
     public void close() {
         payload.wrap(0, 0);
-        BufferUtil.free(memory);
+        memory.close();
     }
 }

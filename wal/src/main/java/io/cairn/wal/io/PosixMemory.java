@@ -51,8 +51,8 @@ public final class PosixMemory {
     private static CLibrary unavailable() {
         Fallbacks.report(
             Fallbacks.NATIVE_CODE,
-            "native code could not be loaded from " + System.getProperty("java.io.tmpdir") + ", so the state and all buffers use direct memory," +
-                " which -XX:MaxDirectMemorySize bounds (by default -Xmx), and fallocate, madvise and huge pages are off;" +
+            "native code could not be loaded from " + System.getProperty("java.io.tmpdir") + ", so rings and buffers use direct memory," +
+                " which -XX:MaxDirectMemorySize bounds (by default -Xmx), the cache never shrinks, and fallocate, madvise and huge pages are off;" +
                 " set -Djava.io.tmpdir to a writable directory that is not mounted noexec");
         return null;
     }

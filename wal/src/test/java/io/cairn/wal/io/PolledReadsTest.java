@@ -56,6 +56,18 @@ final class PolledReadsTest {
         }
     }
 
+    /** Like overlayfs, procfs answers EOPNOTSUPP. Polling would need a second descriptor. */
+    @Test
+    void shouldNotPollAFileSystemThatLacksTheFlag() throws IOException {
+        final Path path = Path.of("/proc/version");
+        try (StorageFile file = new MappedStorageIo().open(path, OpenMode.READ)) {
+            assertFalse(file.tryReadPolling(0, buffer));
+            try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
+                assertEquals(1, descriptors.filter(link -> isLinkTo(link, path)).count());
+            }
+        }
+    }
+
     @Test
     void shouldKeepPollingAFastDeviceThatStallsNowAndThen() {
         assertEquals(READS, polls(new PollBackoff(), read -> read % 40 == 39 ? 5_000_000 : read % 5 == 0 ? 300_000 : FAST_NS));

@@ -3,7 +3,6 @@ package io.cairn.engine.node.storage;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ProcessLimits;
-import io.cairn.wal.io.PosixMemory;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,9 +27,7 @@ public final class CacheSize {
     public static long automatic(final ProcessLimits limits) {
         final long heapBytes = Runtime.getRuntime().maxMemory();
         final long memoryBytes = memoryBytes(limits);
-        final long bytes = Math.max((memoryBytes - heapBytes - OVERHEAD_BYTES) / 2, memoryBytes / 8);
-        // Without native code the pages are direct buffers, of which the JVM allows as much as of heap.
-        return PosixMemory.isAvailable() ? bytes : Math.min(bytes, heapBytes / 2);
+        return Math.max((memoryBytes - heapBytes - OVERHEAD_BYTES) / 2, memoryBytes / 8);
     }
 
     /** The size of a node's cache: as configured, or automatic. */

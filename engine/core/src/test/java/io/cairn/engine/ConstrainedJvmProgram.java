@@ -1,0 +1,219 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.status.CountersView;
+import io.cairn.engine.status.EngineCounter;
+import io.cairn.wal.io.PosixMemory;
+
+import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/** The child JVM of {@link ConstrainedJvmTest}. Prints its results as properties. */
+final class ConstrainedJvmProgram {
+    private static final int VALUE_BYTES = 500;
+    private static final int RANGE_ROWS = 40;
+    private static final int VIRTUAL_THREADS = 100_000;
+    /** Frames above the overflow in which a read is tried again. */
+    private static final int RETRIED_FRAMES = 500;
+
+    private final Path dir;
+    private final int keys;
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final AtomicInteger errors = new AtomicInteger();
+    private long cacheBytesMax;
+    private long directBytesMax;
+    private int overflows;
+
+    private ConstrainedJvmProgram(final Path dir, final int keys) {
+        this.dir = dir;
+        this.keys = keys;
+    }
+
+    public static void main(final String[] arguments) throws Exception {
+        final ConstrainedJvmProgram program = new ConstrainedJvmProgram(Path.of(arguments[1]).toRealPath(), Integer.parseInt(arguments[2]));
+        try (StorageEngine engine = program.launch(); KeyValueStore store = engine.keyValueStore()) {
+            program.fill(store);
+            engine.takeSnapshot().get();
+        }
+        try (StorageEngine engine = program.launch(); KeyValueStore store = engine.keyValueStore()) {
+            switch (arguments[0]) {
+                case "virtual-threads" -> program.runVirtualThreads(store);
+                case "stack-overflows" -> program.overflowStacks(store);
+                default -> program.readAll(store);
+            }
+            program.sample();
+            System.out.println("failure=" + engine.failure());
+        }
+        System.out.println("errors=" + program.errors);
+        System.out.println("overflows=" + program.overflows);
+        System.out.println("cacheKib=" + (program.cacheBytesMax >> 10));
+        System.out.println("directKib=" + (program.directBytesMax >> 10));
+        System.out.println("openFiles=" + program.openFiles());
+        System.out.println("nativeCode=" + PosixMemory.isAvailable());
+    }
+
+    private StorageEngine launch() {
+        return StorageEngine.launch(new EngineContext().dataDirectory(dir).set("durability", "os"));
+    }
+
+    private static byte[] key(final int number) {
+        return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+    }
+
+    private static byte[] value(final int number) {
+        return ByteBuffer.allocate(VALUE_BYTES).putInt(number).putInt(VALUE_BYTES - Integer.BYTES, number).array();
+    }
+
+    private static void check(final int number, final byte[] value) {
+        if (!Arrays.equals(value(number), value)) {
+            throw new AssertionError("key " + number + " has a wrong value");
+        }
+    }
+
+    private void fill(final KeyValueStore store) {
+        for (int first = 0; first < keys; first += 200) {
+            final WriteBatch batch = new WriteBatch();
+            for (int number = first; number < first + 200; number++) {
+                batch.put(key(number), value(number));
+            }
+            store.write(batch);
+        }
+    }
+
+    private void readAll(final KeyValueStore store) {
+        for (int number = 0; number < keys; number++) {
+            check(number, store.get(key(number)));
+        }
+    }
+
+    /** All threads are runnable at once, and none ends before the last has made its request. */
+    private void runVirtualThreads(final KeyValueStore store) throws ReflectiveOperationException, InterruptedException {
+        final ExecutorService threads = (ExecutorService)Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        final CountDownLatch start = new CountDownLatch(1);
+        final CountDownLatch answered = new CountDownLatch(VIRTUAL_THREADS);
+        for (int i = 0; i < VIRTUAL_THREADS; i++) {
+            final int kind = i % 20;
+            final int number = random.nextInt(keys - RANGE_ROWS);
+            threads.submit(() -> {
+                start.await();
+                try {
+                    request(store, kind, number);
+                } catch (final RuntimeException | Error failure) {
+                    if (errors.getAndIncrement() == 0) {
+                        System.out.println("firstError=" + failure);
+                    }
+                }
+                answered.countDown();
+                answered.await();
+                return null;
+            });
+        }
+        start.countDown();
+        threads.shutdown();
+        while (!threads.awaitTermination(50, TimeUnit.MILLISECONDS)) {
+            sample();
+        }
+    }
+
+    private static void request(final KeyValueStore store, final int kind, final int number) {
+        check(number, store.get(key(number)));
+        if (kind == 0) {
+            store.put(key(number), value(number));
+        } else if (kind == 1) {
+            try (RowIterator rows = store.iterate(KeyRange.all().from(key(number)))) {
+                for (int i = 0; i < RANGE_ROWS; i++) {
+                    check(number + i, rows.next().value());
+                }
+            }
+        } else if (kind < 10) {
+            final List<Row> rows = store.page(KeyRange.all().from(key(number)).limit(RANGE_ROWS)).rows();
+            for (int i = 0; i < RANGE_ROWS; i++) {
+                check(number + i, rows.get(i).value());
+            }
+        }
+    }
+
+    /** Before and after the reads are compiled. A guard that stayed open would let the reads that follow fill the cache with the whole state. */
+    private void overflowStacks(final KeyValueStore store) throws InterruptedException {
+        // An overflow in a static initializer would leave its class unusable, as in any Java code.
+        request(store, 2, 0);
+        for (int round = 0; round < 3; round++) {
+            for (int i = 0; i < 8; i++) {
+                final int kind = i % 2 == 0 ? 10 : 2;
+                final Thread thread = new Thread(null, () -> descend(store, kind), "nesting", 200_000 + 3_333L * i);
+                thread.start();
+                thread.join();
+            }
+            readAll(store);
+            // The counters follow the engine with a delay.
+            final long missed = counter(EngineCounter.CACHE_MISSES);
+            while (counter(EngineCounter.CACHE_MISSES) == missed) {
+                store.get(key(random.nextInt(keys)));
+            }
+            sample();
+        }
+    }
+
+    /** Overflows the stack, and reads at every depth on the way back. @return the frames left since. */
+    private int descend(final KeyValueStore store, final int kind) {
+        int height;
+        try {
+            height = descend(store, kind) + 1;
+        } catch (final StackOverflowError expected) {
+            height = 0;
+        }
+        if (height < RETRIED_FRAMES) {
+            try {
+                request(store, kind, random.nextInt(keys - RANGE_ROWS));
+            } catch (final StackOverflowError expected) {
+                overflows++;
+            } catch (final RuntimeException | Error failure) {
+                errors.incrementAndGet();
+            }
+        }
+        return height;
+    }
+
+    private void sample() {
+        cacheBytesMax = Math.max(cacheBytesMax, counter(EngineCounter.CACHE_USED));
+        ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream().filter(pool -> "direct".equals(pool.getName()))
+            .forEach(pool -> directBytesMax = Math.max(directBytesMax, pool.getMemoryUsed()));
+    }
+
+    private long counter(final EngineCounter counter) {
+        try (CountersView all = CountersView.open(dir.resolve("counters.dat"))) {
+            return all.samples().stream().filter(sample -> sample.counter() == counter).findFirst().orElseThrow().value();
+        }
+    }
+
+    private long openFiles() throws IOException {
+        try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
+            return descriptors.filter(this::isLinkIntoDirectory).count();
+        }
+    }
+
+    private boolean isLinkIntoDirectory(final Path link) {
+        try {
+            return Files.readSymbolicLink(link).startsWith(dir);
+        } catch (final IOException closedMeanwhile) {
+            return false;
+        }
+    }
+}
