@@ -14,6 +14,8 @@ public final class LogEntry {
     private long index;
     private long term;
     private long timestampMs;
+    private int featureLevel;
+    private int machineVersion;
 
     /**
      * Puts the flyweight over an entry.
@@ -36,6 +38,29 @@ public final class LogEntry {
         this.length = length;
         details.clear();
         return this;
+    }
+
+    /**
+     * Sets the rules under which this entry, and those wrapped after it, are applied. The engine calls it; so may a unit test of a machine.
+     *
+     * @param featureLevel   of Cairn, which selects the rules of the key-value machine.
+     * @param machineVersion see {@link #machineVersion()}.
+     * @return this.
+     */
+    public LogEntry rules(final int featureLevel, final int machineVersion) {
+        this.featureLevel = featureLevel;
+        this.machineVersion = machineVersion;
+        return this;
+    }
+
+    /** @return the {@linkplain StateMachine#version() version} whose rules apply to this entry: the same on every member and in every replay. */
+    public int machineVersion() {
+        return machineVersion;
+    }
+
+    /** @return the feature level in force for this entry, the same on every member and in every replay; levels below 2 read as 0. */
+    int featureLevel() {
+        return featureLevel;
     }
 
     /** @return index of the entry in the log. */

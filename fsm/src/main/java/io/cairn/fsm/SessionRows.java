@@ -18,6 +18,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   'n' name                    -> i64 id
  *   'r' i64 id, i32 slot        -> i64 serial, i64 index, i64 timestampMs, i64 acknowledged, i32 status, reply bytes
  *   's' i64 id                  -> i64 lastSerial, i64 acknowledged, i64 lastActiveMs, i64 timeoutMs, i32 window, name
+ *   'v'                         -> i32 featureLevel, i32 machineVersion (the rules in force; absent below feature level 2)
  * </pre>
  * A command writes one row: its reply goes to slot {@code serial mod window}, over the row of a reply that was acknowledged long ago, and carries the
  * acknowledgement and the time of activity along. So the truth about a session is the later of its 's' row and its newest reply. The 'd' row of a
@@ -28,6 +29,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 final class SessionRows {
     static final int REPLY_HEADER = 4 * Long.BYTES + Integer.BYTES;
 
+    static final byte RULES = 'v';
     private static final byte DEADLINE = 'd';
     private static final byte HISTORY = 'h';
     private static final byte NAME = 'n';
@@ -75,6 +77,30 @@ final class SessionRows {
         }
         check(view.length() == 2 * Long.BYTES, "the history has a row of the wrong length");
         return new SessionIds(view.head().getLong(0, LITTLE_ENDIAN), view.head().getLong(Long.BYTES, LITTLE_ENDIAN));
+    }
+
+    void putRules(final int featureLevel, final int machineVersion) {
+        key.putByte(0, RULES);
+        row.putInt(0, featureLevel, LITTLE_ENDIAN);
+        row.putInt(Integer.BYTES, machineVersion, LITTLE_ENDIAN);
+        rows.put(key, 0, 1, row, 0, 2 * Integer.BYTES);
+    }
+
+    int featureLevel() {
+        return rule(0);
+    }
+
+    int machineVersion() {
+        return rule(Integer.BYTES);
+    }
+
+    private int rule(final int offset) {
+        key.putByte(0, RULES);
+        if (!rows.find(key, 0, 1, view)) {
+            return 0;
+        }
+        check(view.length() == 2 * Integer.BYTES, "the rules have a row of the wrong length");
+        return view.head().getInt(offset, LITTLE_ENDIAN);
     }
 
     void putDeadline(final long deadlineMs, final long id) {

@@ -40,6 +40,8 @@ public final class SessionTable {
     private final Long2ObjectHashMap<Session> open = new Long2ObjectHashMap<>();
     private SessionRows rows;
     private SessionIds ids = SessionIds.PLAIN;
+    private int featureLevel;
+    private int machineVersion;
     private Session recent;
     private long duplicateIndex;
     /** No deadline row is due before this; it may be early, never late. */
@@ -71,6 +73,30 @@ public final class SessionTable {
                 tables.nextTableId(ids.firstTableId(tables.nextTableId()));
             }
         }
+    }
+
+    /**
+     * Records the rules that apply from this entry on. Neither number ever goes down.
+     *
+     * @param level   feature level of Cairn.
+     * @param version of the state machine.
+     */
+    public void raiseRules(final int level, final int version) {
+        if (level > featureLevel || version > machineVersion) {
+            featureLevel = Math.max(featureLevel, level);
+            machineVersion = Math.max(machineVersion, version);
+            rows.putRules(featureLevel, machineVersion);
+        }
+    }
+
+    /** @return the feature level that {@link #raiseRules} recorded; 0 before the first call. */
+    public int featureLevel() {
+        return featureLevel;
+    }
+
+    /** @return the version of the state machine that {@link #raiseRules} recorded; 0 before the first call. */
+    public int machineVersion() {
+        return machineVersion;
     }
 
     /**
@@ -270,6 +296,8 @@ public final class SessionTable {
         recent = null;
         open.clear();
         ids = rows.ids();
+        featureLevel = rows.featureLevel();
+        machineVersion = rows.machineVersion();
         for (boolean isOn = rows.firstSession(); isOn; isOn = rows.nextSession()) {
             final Session session = rows.session();
             open.put(session.id(), session);

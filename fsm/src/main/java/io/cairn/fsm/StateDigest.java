@@ -34,6 +34,8 @@ public final class StateDigest {
     private BTreeCursor cursor;
     private boolean isOn;
     private boolean isUser;
+    /** An upgrade of Cairn adds the row of the rules, and must not change the digest of a state. */
+    private boolean skipsRules;
     private long rows;
     private long sum;
 
@@ -150,6 +152,7 @@ public final class StateDigest {
         hash.endField();
         rows = 0;
         isUser = !isRaw && !UserTables.isReserved(names[turn]);
+        skipsRules = !isRaw && SessionTable.TABLE_NAME.equals(names[turn]);
         cursor = tables.table(tableIds[turn]).cursor();
         isOn = cursor.seekFirst();
     }
@@ -162,6 +165,9 @@ public final class StateDigest {
     private long addRow() {
         cursor.value(view);
         final long bytes = ROW_BYTES + (long)view.length();
+        if (skipsRules && cursor.key().getByte(0) == SessionRows.RULES) {
+            return bytes;
+        }
         int skip = 0;
         if (isUser) {
             if (StoredValue.isExpired(view.head(), 0, logTimeMs)) {

@@ -10,7 +10,7 @@ import org.agrona.DirectBuffer;
  * {@link #featureLevel} are called by the thread that admits commands to the log, concurrently with the Applier, and therefore touch no mutable state
  * of the machine. All other methods are called by one thread, the Applier (by one at a time with {@code threading.mode=callers}).
  * <p>
- * An exception thrown by {@code apply}, {@code tick} or {@code restore} stops the node: the state may have diverged.
+ * An exception thrown by {@code apply}, {@code tick}, {@code upgrade} or {@code restore} stops the node: the state may have diverged.
  */
 public interface StateMachine extends AutoCloseable {
 
@@ -28,6 +28,27 @@ public interface StateMachine extends AutoCloseable {
      * @param reply reset by the caller; takes the status and at most {@link Reply#capacity()} bytes.
      */
     void apply(LogEntry entry, Reply reply);
+
+    /**
+     * The newest version of the rules that this code implements. Raise it whenever a command or tick would get another effect or reply than before,
+     * and keep the earlier rules: {@link LogEntry#machineVersion()} says which ones apply to an entry. A state starts at version 0, and a log entry
+     * raises its version once the code of every member supports a higher one. Code below the version of its state refuses to start.
+     *
+     * @return a constant, not negative.
+     */
+    default int version() {
+        return 0;
+    }
+
+    /**
+     * Called for the entry that raises the version, before any command is applied under it. This is the place to create tables and to convert rows;
+     * it must be deterministic, like {@link #apply}. One entry may skip several versions.
+     *
+     * @param entry       without a payload; its {@link LogEntry#machineVersion()} is the new version.
+     * @param fromVersion the version until now.
+     */
+    default void upgrade(final LogEntry entry, final int fromVersion) {
+    }
 
     /**
      * Whether {@link #expect} and {@link #prepare} are worth their time now. Asked before every few commands.

@@ -9,6 +9,7 @@ import io.cairn.fsm.page.Tables;
 public final class StateMachineContext {
     private Tables tables;
     private int valueBytesMax = Limits.VALUE_BYTES_DEFAULT;
+    private int machineVersion;
     private boolean isConcluded;
 
     /**
@@ -41,6 +42,22 @@ public final class StateMachineContext {
     /** @return longest value that may enter the log here, in bytes. */
     public int valueBytesMax() {
         return valueBytesMax;
+    }
+
+    /**
+     * Sets the version of the state that the machine is opened on.
+     *
+     * @param machineVersion see {@link StateMachine#version()}.
+     * @return this.
+     */
+    public StateMachineContext machineVersion(final int machineVersion) {
+        this.machineVersion = machineVersion;
+        return this;
+    }
+
+    /** @return the version of the restored state, 0 for an empty one; {@link StateMachine#upgrade} announces later ones. */
+    public int machineVersion() {
+        return machineVersion;
     }
 
     /**

@@ -139,7 +139,7 @@ final class HistoryTest {
         create(1, 1);
         cluster.launchAlone(0);
         backUp();
-        assertTrue(Files.readString(cluster.directory(0).resolve("log")).startsWith("cairn-log 2 "), "older releases refuse this version");
+        assertTrue(Files.readString(cluster.directory(0).resolve("log")).startsWith("cairn-log 3 "), "older releases refuse this version");
         final Set<Long> ids = new HashSet<>();
         for (int history = 0; history < 3; history++) {
             cluster.put(1);

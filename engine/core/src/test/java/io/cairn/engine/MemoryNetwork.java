@@ -6,6 +6,7 @@ import io.cairn.engine.net.peer.RecordRun;
 import io.cairn.engine.net.peer.TransferChannel;
 import io.cairn.engine.net.peer.Transport;
 import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Message;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -112,6 +113,9 @@ final class MemoryNetwork {
                 copy.listHash = out.listHash;
                 copy.featureLevel = featureLevels.getOrDefault(self, out.featureLevel);
                 copy.endpoint = out.endpoint;
+                if (copy.featureLevel >= FeatureLevel.RULES) {
+                    copy.machine.set(out.machine);
+                }
                 introductions[out.to].add(copy);
             }
             return true;

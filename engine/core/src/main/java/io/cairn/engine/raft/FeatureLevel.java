@@ -8,8 +8,10 @@ package io.cairn.engine.raft;
 public final class FeatureLevel {
     /** Releases that do not advertise a level. */
     public static final int BASE = 0;
+    /** From this level on, the state records its level and the machine's version, and members compare the effects of a custom machine. */
+    public static final int RULES = 2;
     /** The highest level that this program understands. */
-    public static final int CURRENT = 1;
+    public static final int CURRENT = 2;
 
     private FeatureLevel() {
     }

@@ -5,6 +5,7 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.storage.BootstrapFile;
 import io.cairn.engine.node.storage.MachineIdentity;
+import io.cairn.engine.node.storage.MachineVersions;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.node.storage.RestoreMarker;
 import io.cairn.engine.pipeline.applier.EntryApplication;
@@ -175,8 +176,11 @@ public final class LogReplay implements AutoCloseable {
         try {
             machine = supplier.get();
             open.push(machine);
-            machine.open(new StateMachineContext().tables(tables).conclude());
+            MachineVersions.check(machine, sessions.machineVersion(), "the snapshot at entry " + applied + " has state machine");
+            machine.open(new StateMachineContext().tables(tables).machineVersion(sessions.machineVersion()).conclude());
             machine.restore(source);
+        } catch (final MachineVersions.TooOldException ex) {
+            throw ex;
         } catch (final RuntimeException | LinkageError ex) {
             throw new EngineException(
                 (start == null ? "the state machine could not be opened: " : "the state machine could not be restored from the snapshot " +
@@ -207,6 +211,8 @@ public final class LogReplay implements AutoCloseable {
         try {
             sessions.expire(timestampMs);
             application.apply(type, reader.flags(), index, term, timestampMs, reader.payload(), 0, reader.payload().capacity(), reply);
+        } catch (final MachineVersions.TooOldException ex) {
+            throw ex;
         } catch (final RuntimeException | LinkageError ex) {
             throw new EngineException("the state machine did not apply entry " + index + ": " + described(ex), ex);
         }

@@ -43,6 +43,7 @@ final class MembershipController {
     private final long incarnation;
     private final Consumer<ClusterConfiguration> founder;
     private final PeerTable peerTable = new PeerTable();
+    private final PeerMachines machines;
     private final Hello own = new Hello();
     private final MemberNotice notice;
     private final List<PendingChange> changes = new ArrayList<>();
@@ -76,6 +77,7 @@ final class MembershipController {
         bootstrap = member.settings.bootstrap();
         nowNs = member.startNs;
         nextNs = nowNs;
+        machines = new PeerMachines(member, positions);
         own.from = selfId;
         own.incarnation = incarnation;
         own.endpoint = member.settings.endpoint() == null ? "" : member.settings.endpoint();
@@ -83,8 +85,12 @@ final class MembershipController {
         notice = new MemberNotice(selfId, incarnation, own.endpoint, peerTable, SETTLED_NS);
     }
 
+    PeerMachines machines() {
+        return machines;
+    }
+
     private long settledIncarnation(final int id) {
-        return isTooOld(id) ? 0 : peerTable.settledIncarnation(id, nowNs, SETTLED_NS);
+        return isTooOld(id) || machines.isUnfit(id) ? 0 : peerTable.settledIncarnation(id, nowNs, SETTLED_NS);
     }
 
     /** @return amount of work done. */
@@ -146,6 +152,7 @@ final class MembershipController {
 
     private int introduce() {
         int work = 0;
+        machines.describe(own.machine);
         own.standing = bootstrap == null ? Hello.MEMBER : bootstrap.standing();
         own.clusterId = bootstrap == null ? configurations.current().clusterId() : configurations.belongsTo();
         for (long rest = introducing; rest != 0; rest &= rest - 1) {
@@ -163,8 +170,9 @@ final class MembershipController {
             return;
         }
         peerTable.onIntroduction(introduction, nowNs);
+        machines.onIntroduction(introduction, nowNs);
         transport.meet(introduction.from, introduction.endpoint);
-        if (bootstrap != null) {
+        if (bootstrap != null && !machines.isForeign(introduction.from)) {
             bootstrap.onIntroduction(introduction);
         }
     }
@@ -277,6 +285,10 @@ final class MembershipController {
     }
 
     private String obstacle(final PendingChange.Edit edit, final PendingChange change) {
+        final String unfit = machines.obstacle(edit.id(), nowNs);
+        if (unfit != null) {
+            return unfit;
+        }
         return isTooOld(edit.id()) && peerTable.isPresent(edit.id(), nowNs, SETTLED_NS) ? tooOld(edit.id()) : occupied(edit, change);
     }
 
@@ -360,6 +372,10 @@ final class MembershipController {
         final String unheard = transport.notice();
         if (!unheard.isEmpty()) {
             return unheard;
+        }
+        final String unfit = machines.notice(nowNs);
+        if (!unfit.isEmpty()) {
+            return unfit;
         }
         for (long rest = configurations.current().membership().members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);

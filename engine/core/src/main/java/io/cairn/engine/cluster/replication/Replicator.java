@@ -122,6 +122,11 @@ public final class Replicator implements Transport.Receiver {
         return membershipControl;
     }
 
+    /** @return the state machines of the other members. */
+    public PeerMachines machines() {
+        return membershipControl.machines();
+    }
+
     /** Who the members are has changed: whom to reach, and whether what this member promised is what they count on. */
     private void follow(final ClusterConfiguration configuration) {
         transport.reach(configuration);
@@ -197,7 +202,7 @@ public final class Replicator implements Transport.Receiver {
 
     @Override
     public boolean onMessage(final Message message, final RecordRun records) {
-        if (message.type != Message.FETCH_RESPONSE && membershipControl.isClusterUnknown()) {
+        if (machines().isForeign(message.from) || message.type != Message.FETCH_RESPONSE && membershipControl.isClusterUnknown()) {
             return true;
         }
         if (message.type == Message.APPEND && !membershipControl.isTakenUp()) {
@@ -381,6 +386,9 @@ public final class Replicator implements Transport.Receiver {
         int work = 0;
         for (long rest = transport.reachable(); rest != 0; rest &= rest - 1) {
             final int peer = Long.numberOfTrailingZeros(rest);
+            if (machines().isForeign(peer)) {
+                continue;
+            }
             if (membershipControl.isTooOld(peer) && core.leaderId() == selfId) {
                 // It gets no entries: in a log that began on a single node, new commands precede the entry that would stop it.
                 continue;

@@ -54,7 +54,7 @@ final class HelloCodec {
             .featureLevel((short)introduction.featureLevel)
             .checksum(0)
             .putEndpoint(encodedNameBytes, 0, Math.min(encodedNameBytes.length, Endpoints.LENGTH_MAX));
-        final int length = MessageHeaderEncoder.ENCODED_LENGTH + encoder.encodedLength();
+        final int length = encoder.limit() - offset + introduction.machine.encode(scratch, encoder.limit());
         encoder.checksum(Crc32c.compute(scratch, offset, length) & 0xFFFF_FFFFL);
         return length;
     }
@@ -107,6 +107,7 @@ final class HelloCodec {
         introduction.standing = decoder.standing();
         introduction.featureLevel = decoder.featureLevel();
         introduction.endpoint = endpoint;
+        introduction.machine.decode(buffer, offset + nameAt + nameLength, length - nameAt - nameLength);
         return true;
     }
 

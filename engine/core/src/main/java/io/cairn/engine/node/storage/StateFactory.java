@@ -148,7 +148,9 @@ public final class StateFactory {
         final StateMachine machine = newMachine();
         boolean isRestored = false;
         try {
-            machine.open(new StateMachineContext().tables(state.tables()).valueBytesMax(valueBytesMax(configuration)).conclude());
+            MachineVersions.check(machine, sessions.machineVersion(), "the snapshot at entry " + state.index() + " has state machine");
+            machine.open(new StateMachineContext()
+                .tables(state.tables()).valueBytesMax(valueBytesMax(configuration)).machineVersion(sessions.machineVersion()).conclude());
             restore(state, machine);
             if (state.tables().arena().memory().isDamaged()) {
                 throw new DamagedPageException("a page was found damaged while the state machine was restored");

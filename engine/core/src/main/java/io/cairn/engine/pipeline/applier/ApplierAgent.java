@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.applier;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.storage.MachineVersions;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.node.storage.NodeStorage;
@@ -148,7 +149,8 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         isMember = settings.member();
         isBlocked = storage.needsSnapshot();
         final NodeState state = storage.state();
-        throttle = new WriteThrottle(path.positions(), settings.nanoClock());
+        positions = path.positions();
+        throttle = new WriteThrottle(positions, settings.nanoClock());
         use(state);
         appliedTerm = state.term();
         timestampMs = state.timestampMs();
@@ -160,7 +162,6 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         pending = path.pending();
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
-        positions = path.positions();
         applied = positions.applied.get();
         replayedIndex = positions.appended.get();
         handover = requests.snapshot();
@@ -314,6 +315,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         throttle.use(answered > 0 && state.manifest() == null ? null : storage.cache());
         views = state.views();
         application.use(machine, sessions, tables.arena());
+        publishRules();
         history.clear();
         if (tables.newest() != null) {
             // Pages keep their epochs in a snapshot, so what changes from here on is known.
@@ -468,8 +470,8 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         try {
             application.apply(
                 type, cursor.flags(), index, appliedTerm, timestampMs, cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength(), reply);
-        } catch (final PageStateException ex) {
-            // The state is full or damaged, which is not the machine's fault.
+        } catch (final PageStateException | MachineVersions.TooOldException ex) {
+            // A full or damaged state, or one that is newer than the code, is not the machine's fault.
             throw ex;
         } catch (final RuntimeException | AssertionError | LinkageError | StackOverflowError ex) {
             throw new EngineException(
@@ -482,6 +484,9 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         }
         if (type == RecordDescriptor.CONFIGURATION) {
             keepConfiguration();
+        }
+        if (type != RecordDescriptor.COMMAND) {
+            publishRules();
         }
         if (index <= answered) {
             applied = index;
@@ -514,6 +519,11 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private void keepConfiguration() {
         configuration = new byte[cursor.payloadLength()];
         cursor.buffer().getBytes(cursor.payloadOffset(), configuration);
+    }
+
+    private void publishRules() {
+        positions.stateFeatureLevel.set(sessions.featureLevel());
+        positions.machineVersion.set(sessions.machineVersion());
     }
 
     /** Timers first: once the Sequencer sees its ticks applied, it must not see the backlog from before them. */

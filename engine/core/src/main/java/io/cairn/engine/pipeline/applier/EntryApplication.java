@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.node.storage.MachineVersions;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.raft.ClusterConfiguration;
@@ -46,6 +47,7 @@ public final class EntryApplication {
         arena = appliedArena;
         machine = appliedMachine;
         sessions = appliedSessions;
+        entry.rules(sessions.featureLevel(), sessions.machineVersion());
     }
 
     /**
@@ -75,7 +77,29 @@ public final class EntryApplication {
             case RecordDescriptor.COMMAND -> applyCommand(flags, payload, offset, length, reply);
             case RecordDescriptor.SESSION -> applySession(flags, payload, offset, length, reply);
             case RecordDescriptor.CONFIGURATION -> applyConfiguration(flags, ConfigurationCodec.decode(payload, offset, length));
-            default -> machine.tick(entry);
+            default -> applyTick(flags, payload, offset, length);
+        }
+    }
+
+    private void applyTick(final int flags, final DirectBuffer payload, final int offset, final int length) {
+        machine.tick(entry);
+        if ((flags & EntryDescriptor.FLAG_RULES) != 0 && length == EntryDescriptor.RULES_LENGTH) {
+            raiseRules(EntryDescriptor.featureLevel(payload, offset), EntryDescriptor.machineVersion(payload, offset));
+        }
+    }
+
+    private void raiseRules(final int featureLevel, final int machineVersion) {
+        if (featureLevel > FeatureLevel.CURRENT) {
+            throw new MachineVersions.TooOldException(
+                "entry " + entry.index() + " has feature level " + featureLevel + ", this program knows " + FeatureLevel.CURRENT +
+                    "; use a newer program");
+        }
+        MachineVersions.check(machine, machineVersion, "entry " + entry.index() + " switches the state machine to");
+        final int fromVersion = sessions.machineVersion();
+        sessions.raiseRules(featureLevel, machineVersion);
+        entry.rules(sessions.featureLevel(), sessions.machineVersion());
+        if (machineVersion > fromVersion) {
+            machine.upgrade(entry, fromVersion);
         }
     }
 
@@ -86,6 +110,9 @@ public final class EntryApplication {
         }
         if (configuration.featureLevel() > FeatureLevel.BASE && configuration.clusterId() != 0) {
             sessions.enterHistory(configuration.clusterId(), entry.index(), (flags & ConfigurationCodec.FLAG_NEW_HISTORY) != 0);
+        }
+        if (configuration.featureLevel() >= FeatureLevel.RULES) {
+            raiseRules(configuration.featureLevel(), 0);
         }
     }
 

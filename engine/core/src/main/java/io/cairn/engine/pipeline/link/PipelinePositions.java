@@ -21,6 +21,10 @@ public final class PipelinePositions {
     public final Position singleHistoryId = new Position(0);
     /** Writer: Sequencer. Feature level that the next entry may use. It describes the end of the log, so applying must not depend on it. */
     public final Position featureLevel = new Position(0);
+    /** Writer: Applier. Feature level that the state has recorded; 0 below level 2. */
+    public final Position stateFeatureLevel = new Position(0);
+    /** Writer: Applier. Version of the state machine that is in force. */
+    public final Position machineVersion = new Position(0);
     /** Writer: Sequencer. Reads with tickets up to this may be answered. */
     public final Position readConfirmed = new Position(0);
     /** Writer: Sequencer, before {@link #readConfirmed}. What must be applied before they are. */

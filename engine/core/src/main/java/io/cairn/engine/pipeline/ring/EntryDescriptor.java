@@ -16,8 +16,11 @@ import org.agrona.MutableDirectBuffer;
  * {@code acknowledgedSerial}: the client has seen the results of all serials up to it, they need not be kept.
  *
  * <p>{@code SESSION} with {@link #FLAG_OPEN}: {@code i64 timeoutMs | i32 window | i32 nameLength | name}; with {@link #FLAG_CLOSE}
- * or {@link #FLAG_KEEP_ALIVE}: {@code i64 sessionId}. {@code NO_OP} and {@code TICK} carry nothing; a {@code TICK} with {@link #FLAG_DIGEST} is where
- * members take their digests, and changes nothing.
+ * or {@link #FLAG_KEEP_ALIVE}: {@code i64 sessionId}.
+ *
+ * <p>{@code NO_OP} and {@code TICK} without flags carry nothing. A {@code TICK} with {@link #FLAG_DIGEST} is where members take their digests. From
+ * feature level 2, either may have {@link #FLAG_RULES} and {@code i32 featureLevel | i32 machineVersion}, and a {@code TICK} may have
+ * {@link #FLAG_MARK}, or {@link #FLAG_MAJORITY} and a {@code RangeHash}.
  */
 public final class EntryDescriptor {
     /** Length of the header of a command within a session. */
@@ -30,6 +33,14 @@ public final class EntryDescriptor {
     public static final int FLAG_KEEP_ALIVE = 4;
     /** Of a tick: every member takes the digest of its state there. */
     public static final int FLAG_DIGEST = 1;
+    /** Of a tick or no-op: raises the feature level and the machine's version of the state. */
+    public static final int FLAG_RULES = 2;
+    /** Of a tick: ends a range of entries whose effects the members compare. */
+    public static final int FLAG_MARK = 4;
+    /** Of a tick: has the hash that a majority computed for such a range. */
+    public static final int FLAG_MAJORITY = 8;
+    /** Length of the payload with {@link #FLAG_RULES}. */
+    public static final int RULES_LENGTH = 8;
     /** Length of an opening before its name. */
     public static final int OPEN_HEADER_LENGTH = 16;
     /** Length of a closing, and of a sign of life. */
@@ -62,6 +73,23 @@ public final class EntryDescriptor {
         buffer.putInt(offset + 12, name.length);
         buffer.putBytes(offset + OPEN_HEADER_LENGTH, name);
         return OPEN_HEADER_LENGTH + name.length;
+    }
+
+    /** @return the length of the payload that was written at offset 0. */
+    public static int encodeRules(final MutableDirectBuffer buffer, final int featureLevel, final int machineVersion) {
+        buffer.putInt(0, featureLevel);
+        buffer.putInt(4, machineVersion);
+        return RULES_LENGTH;
+    }
+
+    /** @param buffer of a payload with {@link #FLAG_RULES}. */
+    public static int featureLevel(final DirectBuffer buffer, final int offset) {
+        return buffer.getInt(offset);
+    }
+
+    /** @param buffer of a payload with {@link #FLAG_RULES}. */
+    public static int machineVersion(final DirectBuffer buffer, final int offset) {
+        return buffer.getInt(offset + 4);
     }
 
     /** @return where the state machine's command begins in the payload. */

@@ -44,6 +44,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
     private final TickSchedule ticks;
+    private final RulesEntries rules;
     private final QueryForwarder queries;
     private final StateAdmission admission;
     private final PendingCommands pending;
@@ -64,10 +65,12 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final CommandPath path,
         final LogTail tail,
         final TickSchedule ticks,
+        final RulesEntries rules,
         final QueryForwarder queries,
         final AgentReports reports) {
         this.tail = tail;
         this.ticks = ticks;
+        this.rules = rules;
         this.queries = queries;
         core = member.core;
         configurations = member.configurations;
@@ -158,6 +161,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final int headerLength = (flags & IngressDescriptor.FLAG_SESSION) == 0 ? 0 : EntryDescriptor.SESSION_HEADER_LENGTH;
         if (payloadLength < headerLength) {
             return reject(clientId, correlationId, ApplyStatus.MALFORMED);
+        }
+        if (rules.isPending()) {
+            return false;
         }
         final int commandOffset = payloadOffset + headerLength;
         final int commandLength = payloadLength - headerLength;

@@ -89,6 +89,7 @@ public final class SequencerAgent implements Agent {
     private final TickSchedule ticks;
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
+    private final RulesEntries rules;
     private final RequestAdmission requests;
 
     private long taken;
@@ -149,7 +150,8 @@ public final class SequencerAgent implements Agent {
             control = new MemberControl(member, null, positions, applier.digests(), reports);
         }
         tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability);
-        requests = new RequestAdmission(settings, member, path, tail, ticks, queries, reports);
+        rules = new RulesEntries(member, replicator == null ? null : replicator.machines(), positions, tail);
+        requests = new RequestAdmission(settings, member, path, tail, ticks, rules, queries, reports);
         lastLookNs = nanoClock.nanoTime() - LOOK_NS;
         publishPeers();
         // At once: a wall clock that is set before the first cycle would count as one that was set while the node was off.
@@ -310,7 +312,7 @@ public final class SequencerAgent implements Agent {
         } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex())) {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
-        return work;
+        return work + rules.appendDue(lastLookNs);
     }
 
     private void publishPeers() {
@@ -320,7 +322,7 @@ public final class SequencerAgent implements Agent {
     /** The first entry of a term, by which this node says what log time is. */
     private int appendNoOp() {
         final boolean isReady = replicator == null || clockKeeper.isKept(tail.timestampMs() - lastLookMs, lastLookNs);
-        final int work = isReady ? tail.appendControl(RecordDescriptor.NO_OP, 0) : 0;
+        final int work = isReady ? rules.appendNoOp() : 0;
         if (work > 0) {
             counts.leaderSinceMs.set(lastLookMs);
         }

@@ -1,0 +1,74 @@
+package io.cairn.engine.cluster.membership;
+
+import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
+/**
+ * The part of a {@link Hello} that describes the sender's state machine. It follows the endpoint, where releases below feature level 2 ignore it:
+ *
+ * <pre>
+ *   version i32 | name length u8 | name (ASCII)
+ * </pre>
+ *
+ * Reused, never kept. Owner: one thread.
+ */
+public final class MachineReport {
+    private static final int NAME_LENGTH_MAX = 64;
+    private static final int NAME_LENGTH_OFFSET = Integer.BYTES;
+    private static final int NAME_OFFSET = NAME_LENGTH_OFFSET + 1;
+
+    /** Name of the machine; empty if the sender's release does not say it. */
+    public String name = "";
+    /** The newest version that the sender's code implements. */
+    public int version;
+
+    /** Makes this a copy of another. */
+    public void set(final MachineReport other) {
+        name = other.name;
+        version = other.version;
+    }
+
+    /** @return the number of bytes written; 0 without a name. */
+    public int encode(final MutableDirectBuffer buffer, final int offset) {
+        if (name.isEmpty()) {
+            return 0;
+        }
+        buffer.putInt(offset, version, LITTLE_ENDIAN);
+        buffer.putByte(offset + NAME_LENGTH_OFFSET, (byte)name.length());
+        return NAME_OFFSET + buffer.putStringWithoutLengthAscii(offset + NAME_OFFSET, name);
+    }
+
+    /**
+     * Bytes that are no report read as an empty one. Allocates only for a name that differs from the last.
+     *
+     * @param length of the rest of the message.
+     */
+    public void decode(final DirectBuffer buffer, final int offset, final int length) {
+        final int nameLength = length < NAME_OFFSET ? 0 : buffer.getByte(offset + NAME_LENGTH_OFFSET);
+        if (nameLength <= 0 || nameLength > NAME_LENGTH_MAX || length < NAME_OFFSET + nameLength ||
+            !readName(buffer, offset + NAME_OFFSET, nameLength)) {
+            name = "";
+            version = 0;
+            return;
+        }
+        version = Math.max(0, buffer.getInt(offset, LITTLE_ENDIAN));
+    }
+
+    /** @return false if the name is not printable. */
+    private boolean readName(final DirectBuffer buffer, final int offset, final int length) {
+        boolean isSame = name.length() == length;
+        for (int i = 0; i < length; i++) {
+            final byte character = buffer.getByte(offset + i);
+            if (character <= ' ' || character > '~') {
+                return false;
+            }
+            isSame = isSame && name.charAt(i) == character;
+        }
+        if (!isSame) {
+            name = buffer.getStringWithoutLengthAscii(offset, length);
+        }
+        return true;
+    }
+}

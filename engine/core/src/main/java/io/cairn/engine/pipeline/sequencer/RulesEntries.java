@@ -1,0 +1,81 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import io.cairn.engine.cluster.replication.Configurations;
+import io.cairn.engine.cluster.replication.MemberCore;
+import io.cairn.engine.cluster.replication.PeerMachines;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.raft.RaftCore;
+import io.cairn.wal.layout.Crc32c;
+import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.concurrent.UnsafeBuffer;
+
+/**
+ * Logs the entries that raise the rules of the state: the version of the machine and, on a single node, the feature level. A single node puts them
+ * into the no-op of its term; a leader logs a tick once every member implements a newer version. Owner: the Sequencer.
+ *
+ * <p>Crash argument: the rules change only when such an entry is applied, and are stored in the state, so a snapshot and any replay agree on the
+ * rules of every entry. An entry that is truncated changed nothing, and the next leader logs its own. A repeated one changes nothing either. In a
+ * cluster it follows the configuration of feature level 2, at which older programs stop.
+ */
+final class RulesEntries {
+    private final RaftCore core;
+    private final Configurations configurations;
+    private final PipelinePositions positions;
+    private final LogTail tail;
+    /** Null on a single node. */
+    private final PeerMachines peers;
+    private final int ownVersion;
+    private final UnsafeBuffer payload = new UnsafeBuffer(new byte[EntryDescriptor.RULES_LENGTH]);
+    private long loggedTerm;
+    private int loggedVersion;
+    private boolean isPending;
+
+    RulesEntries(final MemberCore member, final PeerMachines peers, final PipelinePositions positions, final LogTail tail) {
+        this.peers = peers;
+        this.positions = positions;
+        this.tail = tail;
+        core = member.core;
+        configurations = member.configurations;
+        ownVersion = member.storage.state().machine().version();
+    }
+
+    /** @return 1 if the term's no-op was appended, else 0. */
+    int appendNoOp() {
+        final int level = configurations.current().featureLevel();
+        final boolean isRaising = peers == null && level >= FeatureLevel.RULES &&
+            (level > positions.stateFeatureLevel.get() || ownVersion > positions.machineVersion.get());
+        return isRaising ? append(RecordDescriptor.NO_OP, level, ownVersion) : tail.appendControl(RecordDescriptor.NO_OP, 0);
+    }
+
+    /** @return 1 if this leader has appended an entry that raises the version, else 0. */
+    int appendDue(final long nowNs) {
+        isPending = false;
+        if (peers == null || ownVersion == 0 || !core.acceptsCommands()) {
+            return 0;
+        }
+        final int common = peers.commonVersion(configurations.current().membership().members(), nowNs);
+        if (common <= positions.machineVersion.get() || loggedTerm == core.term() && common <= loggedVersion) {
+            return 0;
+        }
+        final int level = configurations.current().featureLevel();
+        if (level < FeatureLevel.RULES || append(RecordDescriptor.TICK, level, common) == 0) {
+            isPending = true;
+            return 0;
+        }
+        loggedTerm = core.term();
+        loggedVersion = common;
+        return 1;
+    }
+
+    /** @return true while commands wait for a version that is about to be logged, so that a new cluster applies none under version 0. */
+    boolean isPending() {
+        return isPending && core.acceptsCommands();
+    }
+
+    private int append(final int type, final int level, final int version) {
+        final int length = EntryDescriptor.encodeRules(payload, level, version);
+        return tail.appendControl(type, EntryDescriptor.FLAG_RULES, Crc32c.compute(payload, 0, length), payload, length);
+    }
+}
