@@ -4,6 +4,7 @@ import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.Reply;
 
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.TreeMap;
 
 /**
@@ -12,6 +13,7 @@ import java.util.TreeMap;
  */
 final class AppliedHistory {
     private final TreeMap<Long, Applied> entries = new TreeMap<>();
+    private final TreeMap<Long, Integer> upgrades = new TreeMap<>();
     private long commandCount;
 
     /**
@@ -48,6 +50,19 @@ final class AppliedHistory {
 
     void ticked(final int member, final LogEntry entry) {
         add(member, entry.index(), new Applied(entry.term(), entry.timestampMs(), null, 0, new byte[0]));
+    }
+
+    void upgraded(final int member, final LogEntry entry) {
+        final Integer before = upgrades.put(entry.index(), entry.machineVersion());
+        if (before != null && before != entry.machineVersion() || Collections.frequency(upgrades.values(), entry.machineVersion()) > 1) {
+            throw new AssertionError("member " + member + " switched to version " + entry.machineVersion() + " at entry " + entry.index() +
+                ", unlike another member or an earlier replay: " + upgrades);
+        }
+    }
+
+    /** @return the machine's versions, by the index of the entry that switched to them. */
+    TreeMap<Long, Integer> upgrades() {
+        return upgrades;
     }
 
     private void add(final int member, final long index, final Applied applied) {

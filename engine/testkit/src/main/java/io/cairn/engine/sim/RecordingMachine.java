@@ -46,6 +46,17 @@ final class RecordingMachine implements StateMachine {
     }
 
     @Override
+    public int version() {
+        return machine.version();
+    }
+
+    @Override
+    public void upgrade(final LogEntry entry, final int fromVersion) {
+        machine.upgrade(entry, fromVersion);
+        history.upgraded(member, entry);
+    }
+
+    @Override
     public boolean isLookingAhead() {
         return machine.isLookingAhead();
     }

@@ -240,6 +240,7 @@ final class SimulatedNetwork {
                 packet.introduction.clusterId = out.clusterId;
                 packet.introduction.listHash = out.listHash;
                 packet.introduction.endpoint = out.endpoint;
+                packet.introduction.machine.set(out.machine);
                 to.inbox.add(packet);
                 coverage.add(Coverage.Event.INTRODUCTION);
             }

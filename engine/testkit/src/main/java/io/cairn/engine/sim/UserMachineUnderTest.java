@@ -1,6 +1,7 @@
 package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.replay.StateSum;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.Reply;
@@ -170,6 +171,14 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             }
         }
 
+        private void upgradeIfDue() {
+            final Integer version = history.upgrades().get(entry.index());
+            if (version != null) {
+                final int fromVersion = entry.machineVersion();
+                machine.upgrade(entry.rules(FeatureLevel.CURRENT, version), fromVersion);
+            }
+        }
+
         private void apply(final long index, final AppliedHistory.Applied applied) {
             final byte[] command = applied.command();
             final UnsafeBuffer buffer = new UnsafeBuffer(command == null ? new byte[0] : command);
@@ -177,6 +186,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             reply.wrap(answer, 0, ANSWER_MAX);
             if (command == null) {
                 machine.tick(entry);
+                upgradeIfDue();
             } else {
                 machine.apply(entry, reply);
                 history.applied(REFERENCE, entry, reply);
