@@ -208,12 +208,20 @@ final class ClusterConsole implements AutoCloseable {
 
     /** As the other, with time left to look once more: a member that answers, and whom no leader speaks to, never gets to that entry. */
     Map<Integer, AdminReply> digestsInPassing(final View view) {
-        return digests(view, (deadlineNs - System.nanoTime()) / 2);
+        final Map<Integer, AdminReply> digests = digests(view, (deadlineNs - System.nanoTime()) / 2);
+        digests.values().removeIf(reply -> reply.code() != AdminReply.OK);
+        return digests;
     }
 
     /** The digest of every member at one and the same entry, which the leader logs for it. @return by id; empty without a leader. */
     Map<Integer, AdminReply> digests(final View view) {
-        return digests(view, Long.MAX_VALUE);
+        final Map<Integer, AdminReply> digests = digests(view, Long.MAX_VALUE);
+        for (final AdminReply reply : digests.values()) {
+            if (reply.code() != AdminReply.OK) {
+                throw new CliFailure("no digest from member " + reply.status().id() + ": " + reply.text());
+            }
+        }
+        return digests;
     }
 
     private Map<Integer, AdminReply> digests(final View view, final long atMostNs) {
@@ -223,13 +231,16 @@ final class ClusterConsole implements AutoCloseable {
             return digests;
         }
         final Object marked = ask(Set.of(leader.endpoint()), AdminRequest.of(AdminRequest.MARK), lookNs).get(leader.endpoint());
+        if (marked instanceof AdminReply refusal && refusal.code() == AdminReply.REFUSED) {
+            digests.put(leader.id(), refusal);
+        }
         if (!(marked instanceof AdminReply mark) || mark.code() != AdminReply.OK) {
             return digests;
         }
         final Set<String> present = new LinkedHashSet<>();
         view.members().stream().filter(member -> member.status() != null).forEach(member -> present.add(member.endpoint()));
         ask(present, AdminRequest.digest(mark.index()), atMostNs).values().forEach(answer -> {
-            if (answer instanceof AdminReply reply && reply.code() == AdminReply.OK) {
+            if (answer instanceof AdminReply reply) {
                 digests.put(reply.status().id(), reply);
             }
         });

@@ -40,7 +40,8 @@ final class ClusterReport {
             } else {
                 put(json, member.status(), digests.get(member.id()));
             }
-            json.put("machine", member.properties().get(AdminReply.MACHINE)).endObject();
+            json.put("machine", member.properties().get(AdminReply.MACHINE)).put("machineVersion", number(member, AdminReply.MACHINE_VERSION))
+                .put("machineVersionSupported", number(member, AdminReply.MACHINE_VERSION_SUPPORTED)).endObject();
         }
         json.endArray().object("differingSettings");
         differingSettings(view).forEach((name, values) -> {
@@ -133,7 +134,23 @@ final class ClusterReport {
             Integer.toString(status.faultyRanges()),
             Long.toString(status.sessions()),
             digest == null ? "-" : String.format("%016x@%d", digest.digest(), digest.index()),
-            member.properties().getOrDefault(AdminReply.MACHINE, "-"));
+            machine(member));
+    }
+
+    /** @return the name, the version in force, and the version that the member supports if that is another. */
+    private static String machine(final ClusterConsole.Found member) {
+        final Long version = number(member, AdminReply.MACHINE_VERSION);
+        final Long supported = number(member, AdminReply.MACHINE_VERSION_SUPPORTED);
+        final String name = member.properties().getOrDefault(AdminReply.MACHINE, "-");
+        if (version == null || supported == null || version == 0 && supported == 0) {
+            return name;
+        }
+        return name + " v" + version + (supported.equals(version) ? "" : " (supports v" + supported + ")");
+    }
+
+    private static Long number(final ClusterConsole.Found member, final String property) {
+        final String value = member.properties().get(property);
+        return value == null ? null : Long.valueOf(value);
     }
 
     private static String transfers(final int id, final TransferCounts counts) {

@@ -16,6 +16,10 @@ import java.util.Map;
 public record AdminReply(int code, MemberStatus status, long index, long digest, String text, Map<String, String> properties) {
     /** Property: the name of the member's state machine. */
     public static final String MACHINE = "machine";
+    /** Property: the version of the machine's rules that is in force on the member. */
+    public static final String MACHINE_VERSION = "machine.version";
+    /** Property: the highest version that its machine implements. */
+    public static final String MACHINE_VERSION_SUPPORTED = "machine.version.supported";
     /** Property: the bytes of the live pages of its state. */
     public static final String STATE_BYTES = "state.bytes";
     /** Prefix of the properties that are settings. */

@@ -1,7 +1,7 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.rpc.protocol.ClientMessage;
-import org.agrona.BufferUtil;
+import io.cairn.wal.io.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -23,7 +23,7 @@ final class PartAssembler {
     /** Adds a part that {@link #fits}. @return true if it was the last one; the message then has the type and the body of the whole. */
     boolean add(final ClientMessage part) {
         if (whole.capacity() < part.wholeLength) {
-            whole = new UnsafeBuffer(BufferUtil.allocateDirectAligned(part.wholeLength, 64));
+            whole = new UnsafeBuffer(NativeMemory.allocate(part.wholeLength));
         }
         whole.putBytes(length, part.body, 0, part.body.capacity());
         length += part.body.capacity();
