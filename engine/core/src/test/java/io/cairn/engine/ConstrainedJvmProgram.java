@@ -30,8 +30,12 @@ final class ConstrainedJvmProgram {
     private static final int VALUE_BYTES = 500;
     private static final int RANGE_ROWS = 40;
     private static final int VIRTUAL_THREADS = 100_000;
-    /** Frames above the overflow in which a read is tried again. */
-    private static final int RETRIED_FRAMES = 500;
+    private static final int DESCENTS = 300;
+    /** Kinds of request. Every request begins with a get. */
+    private static final int PUT = 0;
+    private static final int ITERATE = 1;
+    private static final int PAGE = 2;
+    private static final int GET = 3;
 
     private final Path dir;
     private final int keys;
@@ -109,16 +113,14 @@ final class ConstrainedJvmProgram {
         final CountDownLatch start = new CountDownLatch(1);
         final CountDownLatch answered = new CountDownLatch(VIRTUAL_THREADS);
         for (int i = 0; i < VIRTUAL_THREADS; i++) {
-            final int kind = i % 20;
+            final int kind = i % 20 <= ITERATE ? i % 20 : i % 2 == 0 ? PAGE : GET;
             final int number = random.nextInt(keys - RANGE_ROWS);
             threads.submit(() -> {
                 start.await();
                 try {
                     request(store, kind, number);
                 } catch (final RuntimeException | Error failure) {
-                    if (errors.getAndIncrement() == 0) {
-                        System.out.println("firstError=" + failure);
-                    }
+                    onError(failure);
                 }
                 answered.countDown();
                 answered.await();
@@ -134,15 +136,15 @@ final class ConstrainedJvmProgram {
 
     private static void request(final KeyValueStore store, final int kind, final int number) {
         check(number, store.get(key(number)));
-        if (kind == 0) {
+        if (kind == PUT) {
             store.put(key(number), value(number));
-        } else if (kind == 1) {
+        } else if (kind == ITERATE) {
             try (RowIterator rows = store.iterate(KeyRange.all().from(key(number)))) {
                 for (int i = 0; i < RANGE_ROWS; i++) {
                     check(number + i, rows.next().value());
                 }
             }
-        } else if (kind < 10) {
+        } else if (kind == PAGE) {
             final List<Row> rows = store.page(KeyRange.all().from(key(number)).limit(RANGE_ROWS)).rows();
             for (int i = 0; i < RANGE_ROWS; i++) {
                 check(number + i, rows.get(i).value());
@@ -150,45 +152,45 @@ final class ConstrainedJvmProgram {
         }
     }
 
-    /** Before and after the reads are compiled. A guard that stayed open would let the reads that follow fill the cache with the whole state. */
+    /** A guard that stayed open would let the reads that follow fill the cache with the whole state. */
     private void overflowStacks(final KeyValueStore store) throws InterruptedException {
         // An overflow in a static initializer would leave its class unusable, as in any Java code.
-        request(store, 2, 0);
-        for (int round = 0; round < 3; round++) {
-            for (int i = 0; i < 8; i++) {
-                final int kind = i % 2 == 0 ? 10 : 2;
-                final Thread thread = new Thread(null, () -> descend(store, kind), "nesting", 200_000 + 3_333L * i);
-                thread.start();
-                thread.join();
+        request(store, PAGE, 0);
+        readAll(store);
+        final Thread thread = new Thread(null, () -> {
+            for (int i = 0; i < DESCENTS; i++) {
+                descend(store, i % 10 == 9 ? PAGE : GET, key(random.nextInt(keys - RANGE_ROWS)));
             }
-            readAll(store);
-            // The counters follow the engine with a delay.
-            final long missed = counter(EngineCounter.CACHE_MISSES);
-            while (counter(EngineCounter.CACHE_MISSES) == missed) {
-                store.get(key(random.nextInt(keys)));
-            }
-            sample();
+        }, "nesting", 200_000);
+        thread.setUncaughtExceptionHandler((ended, failure) -> onError(failure));
+        thread.start();
+        thread.join();
+        readAll(store);
+        // The counters follow the engine with a delay.
+        final long missed = counter(EngineCounter.CACHE_MISSES);
+        while (counter(EngineCounter.CACHE_MISSES) == missed) {
+            store.get(key(random.nextInt(keys)));
         }
     }
 
-    /** Overflows the stack, and reads at every depth on the way back. @return the frames left since. */
-    private int descend(final KeyValueStore store, final int kind) {
-        int height;
+    /** Overflows the stack, and on the way back tries the read in every frame until it succeeds. */
+    private void descend(final KeyValueStore store, final int kind, final byte[] key) {
         try {
-            height = descend(store, kind) + 1;
+            descend(store, kind, key);
         } catch (final StackOverflowError expected) {
-            height = 0;
-        }
-        if (height < RETRIED_FRAMES) {
-            try {
-                request(store, kind, random.nextInt(keys - RANGE_ROWS));
-            } catch (final StackOverflowError expected) {
-                overflows++;
-            } catch (final RuntimeException | Error failure) {
-                errors.incrementAndGet();
+            overflows++;
+            if (kind == GET) {
+                store.get(key);
+            } else {
+                store.page(KeyRange.all().from(key).limit(RANGE_ROWS));
             }
         }
-        return height;
+    }
+
+    private void onError(final Throwable failure) {
+        if (errors.getAndIncrement() == 0) {
+            System.out.println("firstError=" + failure);
+        }
     }
 
     private void sample() {

@@ -42,12 +42,13 @@ final class ConstrainedJvmTest {
         assertTrue(number(results, "directKib") < 4 << 10, results::toString);
     }
 
-    /** With the optimizing compiler, whose frames grow when an exception reaches them. */
+    /** Cleaning up needs more stack than the step before it when only that step is compiled, which the options make certain. */
     @Test
     void shouldLeakNoGuardFrameOrDescriptorWhenTheStackOverflowsInARead() throws IOException, InterruptedException {
-        final Properties results = run(THIS_JDK, "stack-overflows", 100_000, "-Xmx256m", "-Dcairn.state.cache.size=16m");
+        final Properties results = run(THIS_JDK, "stack-overflows", 60_000, "-Xmx256m", "-Dcairn.state.cache.size=16m", "-XX:TieredStopAtLevel=1",
+            "-XX:CompileCommand=exclude,io.cairn.*::exit", "-XX:CompileCommand=exclude,io.cairn.*::release", "-XX:CompileCommand=quiet");
         assertTrue(number(results, "overflows") > 100, results::toString);
-        assertTrue(number(results, "cacheKib") < 24 << 10, results::toString);
+        assertTrue(number(results, "cacheKib") < 20 << 10, results::toString);
     }
 
     @Test

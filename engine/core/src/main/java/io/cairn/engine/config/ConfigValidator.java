@@ -153,7 +153,7 @@ final class ConfigValidator {
         if (chosen(configuration, STATE_CACHE_SIZE) && configuration.sizeBytes(STATE_CACHE_SIZE) > limits.memoryBytes() &&
             configuration.choice(STATE_STORAGE, StateStorage.class) == StateStorage.MEMORY) {
             doubts.add(given(configuration, STATE_CACHE_SIZE) + " is more than the memory limit of this process, " +
-                LimitedDefaults.written(limits.memoryBytes()) + ": the system would kill it before the cache is full");
+                LimitedDefaults.written(limits.memoryBytes()) + ": the system would throttle or kill it before the cache is full");
         }
         final boolean neverSnapshots = configuration.integer(SNAPSHOT_TRIGGER_ENTRIES) == 0 && configuration.sizeBytes(SNAPSHOT_TRIGGER_BYTES) == 0 &&
             configuration.decimal(SNAPSHOT_TRIGGER_RATIO) == 0 && configuration.durationNs(SNAPSHOT_TRIGGER_INTERVAL) == 0;
