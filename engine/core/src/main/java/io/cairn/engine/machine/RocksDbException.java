@@ -23,6 +23,10 @@ public final class RocksDbException extends RuntimeException {
         super(what + ": the database in " + dir + " failed: " + reason(dir, cause), cause);
     }
 
+    RocksDbException(final String message) {
+        super(message);
+    }
+
     private static String reason(final Path dir, final Exception cause) {
         if (cause instanceof FileSystemException file && file.getFile() != null) {
             return file.getFile() + ": " + FileRefusal.reason(Path.of(file.getFile()), file);

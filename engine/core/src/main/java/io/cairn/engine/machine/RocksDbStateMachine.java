@@ -58,7 +58,8 @@ public final class RocksDbStateMachine implements StateMachine {
     private long appliedIndex;
 
     /**
-     * Over a directory of its own, which it empties when it starts. On the file system of the snapshots, checkpoints cost no copying.
+     * Over a directory of its own: {@link #open} refuses one that holds other files, such as an existing database. On the file system of the
+     * snapshots, checkpoints cost no copying.
      *
      * @param dir for the database; made if missing.
      */
@@ -71,6 +72,7 @@ public final class RocksDbStateMachine implements StateMachine {
         if (context != null) {
             throw new IllegalStateException("a machine is opened once");
         }
+        store.checkDirectory();
         context = machineContext;
     }
 

@@ -3,6 +3,7 @@ package io.cairn.engine.machine;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.lock.LockFile;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -12,11 +13,16 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteOptions;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The database of a {@link RocksDbStateMachine} on disk: {@code live-<n>}, the state, and {@code checkpoint-<index>} directories until they are in a
@@ -30,6 +36,9 @@ final class RocksDbStore implements AutoCloseable {
     /** Databases of this process: while a snapshot of another member is installed there are two in one directory. */
     private static final Set<Path> IN_USE = ConcurrentHashMap.newKeySet();
     private static final String CHECKPOINT = "checkpoint-";
+    private static final Pattern LIVE_NAME = Pattern.compile(LIVE + "\\d+");
+    /** RocksDB builds a checkpoint under the suffix. */
+    private static final Pattern CHECKPOINT_NAME = Pattern.compile(CHECKPOINT + "\\d+(\\.tmp)?");
     private static final String TABLE_SUFFIX = ".sst";
     /** File of a checkpoint that holds the index it was taken at. */
     private static final String INDEX_FILE = "applied-index";
@@ -53,8 +62,49 @@ final class RocksDbStore implements AutoCloseable {
         return dir;
     }
 
+    /** @throws RocksDbException unless the directory is new, empty, or was left by a machine that no longer runs. */
+    void checkDirectory() {
+        try {
+            final List<Path> children = Files.isDirectory(dir) ? children() : List.of();
+            final List<Path> databases = children.stream().filter(child -> isNamed(child, LIVE_NAME)).toList();
+            for (final Path child : children) {
+                if (databases.isEmpty() && !Files.exists(child.resolve(INDEX_FILE))) {
+                    throw new RocksDbException(
+                        dir + " holds " + child.getFileName() + ", which this machine did not make: give it an empty or a new directory");
+                }
+            }
+            for (final Path other : databases) {
+                if (!IN_USE.contains(other.toAbsolutePath()) && isOpenElsewhere(other)) {
+                    throw new RocksDbException(dir + " is in use by another engine: give each a directory of its own");
+                }
+            }
+        } catch (final IOException ex) {
+            throw new RocksDbException("the directory cannot be read", dir, ex);
+        }
+    }
+
+    /** Without hidden files and what the file system keeps there. */
+    private List<Path> children() throws IOException {
+        try (Stream<Path> children = Files.list(dir)) {
+            return children.filter(child -> !child.getFileName().toString().startsWith(".") && !child.endsWith("lost+found")).sorted().toList();
+        }
+    }
+
+    private static boolean isNamed(final Path child, final Pattern name) {
+        return name.matcher(child.getFileName().toString()).matches() && Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static boolean isOpenElsewhere(final Path database) throws IOException {
+        final Path path = database.resolve("LOCK");
+        try (LockFile lock = new LockFile(FileChannel.open(path))) {
+            return lock.isLocked(path);
+        } catch (final NoSuchFileException neverOpened) {
+            return false;
+        }
+    }
+
     /**
-     * Begins from a snapshot, or from nothing, whatever the directory held.
+     * Begins from a snapshot, or from nothing, whatever an earlier machine left.
      *
      * @param source of the snapshot.
      * @return index the state is as of.
@@ -78,11 +128,10 @@ final class RocksDbStore implements AutoCloseable {
     /** A directory for the database; what an earlier process or a closed machine left goes. */
     private Path newLive() throws IOException {
         Files.createDirectories(dir);
-        try (DirectoryStream<Path> children = Files.newDirectoryStream(dir)) {
-            for (final Path child : children) {
-                if (!IN_USE.contains(child.toAbsolutePath())) {
-                    FileTrees.delete(child);
-                }
+        // Checkpoints sort first, so a crash here leaves a database by which the directory is recognized, or nothing.
+        for (final Path child : children()) {
+            if ((isNamed(child, CHECKPOINT_NAME) || isNamed(child, LIVE_NAME)) && !IN_USE.contains(child.toAbsolutePath())) {
+                FileTrees.delete(child);
             }
         }
         int number = 0;
