@@ -14,11 +14,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Where a benchmark keeps its data: a directory that was given, which is left in place, or a temporary one on a real disk, which is deleted.
+ * Where a benchmark keeps its data: a directory that was given, which is left in place, or a temporary one on a real disk, which is deleted. A given
+ * one must be empty, or hold a store that an earlier benchmark left there.
  */
 public final class DataDirectory implements AutoCloseable {
     private static final List<String> MEMORY_FILE_SYSTEMS = List.of("tmpfs", "ramfs", "devtmpfs");
     private static final String LOG_DIRECTORY = "wal";
+    /** An empty file that tells a benchmark's store from a real one. */
+    private static final String MARKER = ".cairn-bench";
     private static final int END_S = 5;
 
     private final Path path;
@@ -52,17 +55,28 @@ public final class DataDirectory implements AutoCloseable {
             if (Files.exists(given) && !Files.isDirectory(given)) {
                 throw new BenchException(given + " is a file: --data-dir takes a directory");
             }
-            if (Files.isDirectory(given) && !isEmpty(given) && !Files.isDirectory(given.resolve(LOG_DIRECTORY))) {
-                throw new BenchException(given + " is not empty and holds no Cairn data: give an empty or a new directory to --data-dir");
+            if (Files.isDirectory(given) && !isEmpty(given)) {
+                requireBenchmarkStore(given);
             }
             Files.createDirectories(given);
             if (!Files.isWritable(given)) {
                 throw new BenchException(given + " cannot be written: give another --data-dir");
             }
+            Files.write(given.resolve(MARKER), new byte[0]);
             return new DataDirectory(given, false);
         } catch (final IOException ex) {
             throw new BenchException("the data directory " + (given == null ? temporaryParent() : given) + " cannot be created: "
                 + Failures.reason(ex), ex);
+        }
+    }
+
+    private static void requireBenchmarkStore(final Path given) {
+        if (!Files.isDirectory(given.resolve(LOG_DIRECTORY))) {
+            throw new BenchException(given + " is not empty and holds no Cairn data: give an empty or a new directory to --data-dir");
+        }
+        if (!Files.exists(given.resolve(MARKER))) {
+            throw new BenchException(
+                given + " holds a store that is not marked as a benchmark's: give an empty or a new directory to --data-dir");
         }
     }
 
@@ -75,7 +89,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private static boolean isEmpty(final Path directory) throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
-            return entries.findAny().isEmpty();
+            return entries.allMatch(entry -> entry.endsWith(MARKER));
         }
     }
 
@@ -115,6 +129,9 @@ public final class DataDirectory implements AutoCloseable {
         try {
             if (isTemporary || scratch != null) {
                 FileTrees.delete(isTemporary ? path : scratch);
+            }
+            if (!isTemporary && Files.isDirectory(path) && isEmpty(path)) {
+                Files.deleteIfExists(path.resolve(MARKER));
             }
             Runtime.getRuntime().removeShutdownHook(onInterrupt);
         } catch (final IOException ex) {

@@ -34,7 +34,7 @@ final class EngineOptions {
     Map<String, String> overrides = new LinkedHashMap<>();
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-        description = "Data directory, kept afterwards; by default a temporary directory that is deleted.")
+        description = "Data directory, new or of an earlier run, kept afterwards; by default a temporary directory that is deleted.")
     Path dataDirectory;
 
     EngineSettings settings() {

@@ -78,10 +78,10 @@ final class RecoveryCommand implements Callable<Integer> {
                 byRun.add(new ArrayList<>());
             }
             for (final long size : stateSizes) {
-                fromSnapshot(directory.path().resolve("state-" + size), size);
+                fromSnapshot(unused(directory.path().resolve("state-" + size)), size);
             }
             for (final long count : commands) {
-                fromLog(directory.path().resolve("log-" + count), count);
+                fromLog(unused(directory.path().resolve("log-" + count)), count);
             }
             final Map<String, Object> configuration = new LinkedHashMap<>(description);
             runner.data.describe(configuration);
@@ -96,6 +96,14 @@ final class RecoveryCommand implements Callable<Integer> {
         } catch (final IOException ex) {
             throw new BenchException("recovery cannot be measured: " + Failures.reason(ex), ex);
         }
+    }
+
+    /** Checked before the measurement, which deletes the directory however it ends. */
+    private static Path unused(final Path directory) {
+        if (Files.exists(directory)) {
+            throw new BenchException(directory + " exists: give another --data-dir");
+        }
+        return directory;
     }
 
     private void fromSnapshot(final Path directory, final long size) throws IOException {
@@ -161,9 +169,6 @@ final class RecoveryCommand implements Callable<Integer> {
     }
 
     private void fill(final Path directory, final long keys, final long count, final boolean isSnapshotTaken) throws IOException {
-        if (Files.exists(directory)) {
-            throw new BenchException(directory + " exists: give another --data-dir");
-        }
         final DataOptions own = DataOptions.of(keys, runner.data.keyBytes, runner.data.valueBytes, runner.data.distribution, runner.data.seed);
         DataOptions.require(spec.commandLine(), keys <= Integer.MAX_VALUE, "a state of " + keys + " keys is more than this benchmark loads");
         try (EmbeddedEngine engine = EmbeddedEngine.open(directory, runner.engineOptions.settings());

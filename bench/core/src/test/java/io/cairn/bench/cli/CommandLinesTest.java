@@ -76,6 +76,27 @@ final class CommandLinesTest {
         assertEquals("mine", Files.readString(directory.resolve("thesis.txt")));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"latency", "throughput", "ycsb", "snapshot", "recovery", "wal", "cluster"})
+    void shouldRefuseAStoreThatNoBenchmarkMade(final String command) throws IOException {
+        Files.createDirectory(directory.resolve("wal"));
+        assertRefused(FAILURE, "not marked as a benchmark's", command, "--data-dir", directory.toString());
+        assertEquals(1, directory.toFile().list().length);
+    }
+
+    @Test
+    void shouldOpenAStoreAgainOnlyIfABenchmarkMadeIt() throws IOException {
+        try (DataDirectory first = DataDirectory.open(directory)) {
+            Files.createDirectory(first.path().resolve("wal"));
+        }
+        DataDirectory.open(directory).close();
+
+        final Path unused = directory.resolve("unused");
+        DataDirectory.open(unused).close();
+        Files.createDirectory(unused.resolve("wal"));
+        assertRefused(FAILURE, "not marked as a benchmark's", "latency", "--data-dir", unused.toString());
+    }
+
     @Test
     void shouldRefuseAFileAsDataDirectory() throws IOException {
         final Path file = Files.writeString(directory.resolve("file"), "");
