@@ -7,6 +7,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ValueType;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.link.PipelinePositions;
 
 import java.util.Locale;
 import java.util.Map;
@@ -24,8 +25,15 @@ public final class MemberProperties implements Supplier<Map<String, String>> {
     private final NodeStorage storage;
     private final EffectiveConfiguration configuration;
     private final PipelineCounts counts;
+    private final PipelinePositions positions;
 
     public MemberProperties(final NodeStorage storage, final EffectiveConfiguration configuration, final PipelineCounts counts) {
+        this(storage, configuration, counts, null);
+    }
+
+    public MemberProperties(
+        final NodeStorage storage, final EffectiveConfiguration configuration, final PipelineCounts counts, final PipelinePositions positions) {
+        this.positions = positions;
         this.storage = storage;
         this.configuration = configuration;
         this.counts = counts;
@@ -35,6 +43,10 @@ public final class MemberProperties implements Supplier<Map<String, String>> {
     public Map<String, String> get() {
         final Map<String, String> properties = new TreeMap<>();
         properties.put(AdminReply.MACHINE, storage.machineName());
+        if (positions != null) {
+            properties.put(AdminReply.MACHINE_VERSION, Long.toString(positions.machineVersion.get()));
+        }
+        properties.put(AdminReply.MACHINE_VERSION_SUPPORTED, Integer.toString(storage.state().machine().version()));
         properties.put(AdminReply.STATE_BYTES, Long.toString(counts.livePages.get() * storage.state().tables().arena().pageSize()));
         for (final ConfigKey key : ConfigKeys.all()) {
             if (!isLocal(key)) {
