@@ -152,7 +152,7 @@ public final class StorageEngine implements AutoCloseable {
             new ChangeService(storage.log()::newCursor, pipeline.positions(), EngineContext.KEY_VALUE.equals(storage.machineName()),
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
             new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
-            new MemberProperties(storage, configuration, pipeline.counts()));
+            new MemberProperties(storage, configuration, pipeline.counts(), pipeline.positions()));
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null);
         shutdown = new AutoCloseable[] {
