@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.layout.SegmentDescriptor;
@@ -14,8 +15,8 @@ import java.util.BitSet;
  * ends the process.
  * <p>
  * Where a piece cannot be read its pages are tried one by one. Those that fail are remembered and hold 0xFF in every byte, which is no header, no
- * record, mark or footer; whoever finds something wrong asks {@link #problem} first. An error that none of the pages repeats is no damage but the
- * device's, and is thrown. A page that failed once is not tried again.
+ * record, mark or footer; whoever finds something wrong asks {@link #problem} first. Only a lasting error counts ({@link ReadRetry}), and only while
+ * another page of the file can be read. Any other error is thrown, so that nothing is truncated or marked faulty because of it.
  * <p>
  * One thread; the file may be in use by others meanwhile.
  */
@@ -141,34 +142,68 @@ final class FileBytes {
         from = start;
         until = start;
         final boolean isKnown = !unreadable.isEmpty() && firstUnreadable(start, wanted) >= 0;
-        final StorageException failure = isKnown ? null : tryToRead(0, wanted);
-        if (isKnown || failure != null) {
-            readPages(wanted, failure);
+        if (isKnown || tryToRead(0, wanted) != null) {
+            readPages(wanted);
         }
         until = start + wanted;
     }
 
-    private void readPages(final int wanted, final StorageException failure) {
-        boolean isAny = failure == null;
+    /** A page that fails is tried a second time. The first page of each run of bad ones gets all retries. */
+    private void readPages(final int wanted) {
+        final BitSet failed = (BitSet)unreadable.clone();
         for (int at = 0; at < wanted; at += PAGE_LENGTH) {
-            final int page = (from + at) / PAGE_LENGTH;
-            final int count = Math.min(PAGE_LENGTH, wanted - at);
-            if (unreadable.get(page) || tryToRead(at, count) != null) {
-                unreadable.set(page);
-                buffer.setMemory(at, count, UNREADABLE);
-                isAny = true;
+            if (!failed.get(pageAt(at)) && tryToRead(at, Math.min(PAGE_LENGTH, wanted - at)) != null) {
+                failed.set(pageAt(at));
             }
         }
-        if (!isAny) {
-            throw failure;
+        final BitSet lasting = (BitSet)unreadable.clone();
+        for (int at = 0; at < wanted; at += PAGE_LENGTH) {
+            final int page = pageAt(at);
+            final int count = Math.min(PAGE_LENGTH, wanted - at);
+            final StorageException failure = failed.get(page) && !lasting.get(page) ? tryToRead(at, count) : null;
+            if (failure != null) {
+                final int control = failed.nextClearBit(0);
+                final boolean isInRun = page > 0 && lasting.get(page - 1) && isPageReadable(control);
+                lasting.set(page, isInRun || isLasting(at, count, failure, control));
+            }
+            if (lasting.get(page)) {
+                buffer.setMemory(at, count, UNREADABLE);
+            }
+        }
+        unreadable.or(lasting);
+    }
+
+    private int pageAt(final int at) {
+        return (from + at) / PAGE_LENGTH;
+    }
+
+    private boolean isPageReadable(final int page) {
+        return (long)page * PAGE_LENGTH < length && ReadRetry.isReadable(file, (long)page * PAGE_LENGTH);
+    }
+
+    /** @return false if the page was read after all. */
+    private boolean isLasting(final int at, final int count, final StorageException failure, final int control) {
+        try {
+            ReadRetry.repeat(file, failure, () -> readPiece(at, count), () -> isPageReadable(control));
+            return false;
+        } catch (final StorageException last) {
+            if (last.kind() != StorageException.Kind.DAMAGED) {
+                throw last;
+            }
+            return true;
         }
     }
 
-    private StorageException tryToRead(final int at, final int count) {
+    private int readPiece(final int at, final int count) {
         memory.limit(at + count).position(at);
+        final int done = Math.max(0, file.read(from + at, memory));
+        buffer.setMemory(at + done, count - done, (byte)0);
+        return done;
+    }
+
+    private StorageException tryToRead(final int at, final int count) {
         try {
-            final int done = Math.max(0, file.read(from + at, memory));
-            buffer.setMemory(at + done, count - done, (byte)0);
+            readPiece(at, count);
             return null;
         } catch (final StorageException failure) {
             if (failure.kind() != StorageException.Kind.IO) {

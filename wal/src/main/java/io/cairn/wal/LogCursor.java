@@ -48,6 +48,8 @@ public final class LogCursor implements AutoCloseable {
     private boolean isFromDisk;
     private int readableUntil;
     private String unread;
+    /** An error that may pass, and so shows no damage. */
+    private StorageException readFailure;
     private int prevChain;
     private boolean isChainKnown;
     private long appendedPosition;
@@ -180,7 +182,7 @@ public final class LogCursor implements AutoCloseable {
             }
             unread = bytes.problem(from, length);
         } catch (final StorageException failure) {
-            unread = failure.getMessage();
+            readFailure = failure;
         }
         return false;
     }
@@ -355,6 +357,7 @@ public final class LogCursor implements AutoCloseable {
         isFromDisk = cold || found.isSealed() || found.isAnyUnreadable();
         readableUntil = isFromDisk ? 0 : Integer.MAX_VALUE;
         unread = null;
+        readFailure = null;
         if (isFromDisk) {
             bytes.open(found.file(), found.length());
         }
@@ -388,7 +391,7 @@ public final class LogCursor implements AutoCloseable {
         try {
             return found.offsetOf(index, faulty, isFromDisk ? bytes : null);
         } catch (final StorageException failure) {
-            unread = failure.getMessage();
+            readFailure = failure;
             return -1;
         }
     }
@@ -412,6 +415,11 @@ public final class LogCursor implements AutoCloseable {
     }
 
     private WalException damaged(final long index, final int at) {
+        final StorageException failure = readFailure;
+        if (failure != null) {
+            readFailure = null;
+            return new WalException(WalException.Kind.IO, failure.getMessage() + "; entry " + index + " cannot be read now: check the disk", failure);
+        }
         return new WalException(
             WalException.Kind.CORRUPT,
             segment.path() + ": offset " + at + ": the record of index " + index +

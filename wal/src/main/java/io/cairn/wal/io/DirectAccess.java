@@ -57,7 +57,7 @@ final class DirectAccess {
     }
 
     /** By reflection, because a runtime may lack the module {@code jdk.unsupported}. */
-    private static OpenOption directOption() throws ReflectiveOperationException {
+    static OpenOption directOption() throws ReflectiveOperationException {
         return (OpenOption)Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
     }
 

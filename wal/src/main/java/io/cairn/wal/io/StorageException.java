@@ -28,7 +28,10 @@ public final class StorageException extends RuntimeException {
         LOCKED,
 
         /** This file system or platform cannot do it. */
-        UNSUPPORTED
+        UNSUPPORTED,
+
+        /** Stored bytes are wrong, or a read error has lasted through {@link ReadRetry}. No other kind of failed read shows damage. */
+        DAMAGED
     }
 
     private final Kind kind;
