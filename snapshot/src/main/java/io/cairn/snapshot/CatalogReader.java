@@ -28,7 +28,7 @@ final class CatalogReader {
     /** Reads one manifest. Throws {@link SnapshotException} if it was written by a newer build. */
     void read(final String name) {
         final Findings found = new Findings(name);
-        final SnapshotManifest manifest = SnapshotVerifier.readManifest(io, dir, name, found);
+        final SnapshotManifest manifest = SnapshotVerifier.readManifest(io, dir.resolve(name), found);
         if (manifest == null) {
             findings.addAll(SnapshotFinding.of(found));
             unusable.add(name);

@@ -84,6 +84,18 @@ final class SnapshotCatalog {
         return chain;
     }
 
+    /** The index of the newest snapshot that does not need the named one; 0 if there is none. */
+    long newestIndexWithout(final String name) {
+        long index = 0;
+        for (final SnapshotManifest manifest : all()) {
+            final List<SnapshotManifest> chain = chain(manifest);
+            if (chain != null && chain.stream().noneMatch(element -> element.name().equals(name))) {
+                index = Math.max(index, manifest.index());
+            }
+        }
+        return index;
+    }
+
     /** The full snapshot at the bottom of an intact chain. */
     SnapshotManifest bottom(final SnapshotManifest top) {
         final List<SnapshotManifest> chain = chain(top);

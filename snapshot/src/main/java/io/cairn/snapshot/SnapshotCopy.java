@@ -4,11 +4,11 @@ import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
-import org.agrona.BufferUtil;
 import org.agrona.CloseHelper;
 import org.agrona.collections.MutableLong;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -295,7 +295,8 @@ public final class SnapshotCopy {
 
     private void copy(final Source element, final SnapshotInstaller installer) {
         final SnapshotManifest manifest = element.manifest;
-        final UnsafeBuffer chunk = new UnsafeBuffer(ByteBuffer.allocateDirect(CHUNK_BYTES));
+        final ByteBuffer memory = NativeMemory.allocate(CHUNK_BYTES);
+        final UnsafeBuffer chunk = new UnsafeBuffer(memory);
         long copied = 0;
         try (installer) {
             for (int i = 0; i < element.files.size(); i++) {
@@ -315,7 +316,7 @@ public final class SnapshotCopy {
             }
             installer.complete();
         } finally {
-            BufferUtil.free(chunk);
+            NativeMemory.release(memory);
         }
     }
 

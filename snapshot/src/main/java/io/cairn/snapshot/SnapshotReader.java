@@ -8,8 +8,11 @@ import io.cairn.fsm.page.PageStateException;
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.SnapshotManifest.PageImage;
 import io.cairn.snapshot.cache.CachedPages;
+import io.cairn.snapshot.chain.ChainElement;
 import io.cairn.snapshot.chain.ChainReader;
+import io.cairn.snapshot.chain.PageCheck;
 import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Finding;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.MachineFiles;
@@ -51,6 +54,23 @@ final class SnapshotReader {
         preloadBytes = context.preloadBytes();
     }
 
+    /** Refuses a snapshot of another cluster or machine. */
+    static void checkOwner(final SnapshotContext context, final SnapshotManifest manifest) {
+        final String where = "the snapshot " + manifest.name() + " in " + context.dir();
+        if (!context.anyCluster() && manifest.clusterId() != context.clusterId()) {
+            throw new SnapshotException(where + " belongs to cluster " + manifest.clusterId() + ", this node to cluster " + context.clusterId() +
+                ": give this node its own directory");
+        }
+        if (!manifest.machineName().equals(context.machineName())) {
+            throw new SnapshotException(where + " was made by the state machine " + manifest.machineName() + ", this node runs " +
+                context.machineName() + ": run the machine that made it, or use another directory");
+        }
+        if (manifest.machineVersion() > context.machineVersion()) {
+            throw new SnapshotException(where + " was made by version " + manifest.machineVersion() +
+                " of the state machine, this node runs version " + context.machineVersion() + ": run the newer version");
+        }
+    }
+
     /** Opens the files of a snapshot, which comes first, and of what it is built on. */
     static SnapshotChain open(final SnapshotContext context, final List<SnapshotManifest> manifests) {
         return SnapshotChain.open(context.storageIo(), context.dir(), manifests.stream().map(SnapshotManifest::layout).toList());
@@ -74,7 +94,7 @@ final class SnapshotReader {
         try {
             bytesRead = MachineFiles.check(io, dir, top.layout(), findings);
         } catch (final StorageException e) {
-            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, e.getMessage());
+            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, FileBytes.requireDamage(io, dir, e));
         }
         if (!chain.isValid()) {
             return null;
@@ -94,9 +114,7 @@ final class SnapshotReader {
                 tables = verifyStructure ? Tables.restore(arena, root) : Tables.restore(arena, root, live(chain.live()));
             }
         } catch (final DamagedPageException e) {
-            addDamage(CachedArenas.takeDamage(arena), chain);
-        } catch (final StorageException e) {
-            findings.add(PageFile.FILE_NAME, 0, -1, e.getMessage());
+            confirmDamage(CachedArenas.takeDamage(arena), chain);
         } catch (final PageStateException e) {
             findings.add(PageFile.FILE_NAME, 0, -1, "every page is intact, but together they make no state: " + e.getMessage());
         } finally {
@@ -133,12 +151,17 @@ final class SnapshotReader {
         return reader.bytesRead();
     }
 
-    private static void addDamage(final Findings damage, final SnapshotChain chain) {
-        final Finding first = damage.list().get(0);
-        for (final Findings findings : chain.findings()) {
-            if (findings.snapshot().equals(damage.snapshot())) {
-                findings.add(first.file(), first.offset(), first.page(), first.message());
+    /** The page cache does not tell a passing read error from damage, so the page is read again. */
+    private void confirmDamage(final Findings suspected, final SnapshotChain chain) {
+        final Finding first = suspected.list().get(0);
+        for (final ChainElement element : chain.elements()) {
+            if (element.findings().snapshot().equals(suspected.snapshot())) {
+                PageCheck.checkPage(element, first.page());
             }
+        }
+        if (chain.isValid()) {
+            throw new StorageException(StorageException.Kind.IO, snapshots.resolve(suspected.snapshot()),
+                "page " + first.page() + " is intact, but a read of it has failed: " + first.message());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.directory.Leftovers;
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.directory.SparePageFiles;
@@ -7,6 +8,7 @@ import io.cairn.wal.io.StorageIo;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The snapshots that count, those that were set aside, and which of them the state in memory descends from. What follows for the log is published to
@@ -18,23 +20,40 @@ final class SnapshotShelf {
     final SnapshotCatalog catalog = new SnapshotCatalog();
     final SnapshotDirectory directory;
     final SparePageFiles spares;
+    final Leftovers leftovers;
     final List<String> damaged = new ArrayList<>();
+    /** Those of {@link #damaged} that an earlier run has set aside, oldest first. */
+    final List<String> damagedAtOpen = new ArrayList<>();
     /** Names of snapshots that somebody reads, once for each reader: retention leaves them alone. */
     final List<String> leased = new ArrayList<>();
+    /** Damaged snapshots that have left the catalog and still have their names. */
+    private final List<String> rejected = new ArrayList<>();
+    /** Received snapshots that no state descends from yet. The sender has them, so they are nobody's last chain. */
+    private final List<String> received = new ArrayList<>();
     private final long trailingEntries;
     private final boolean keepsFallback;
     private SnapshotManifest lineage;
+    /** The log may have been compacted up to this index. */
+    private long releasedIndex;
+    private Consumer<SnapshotFinding> damageListener = finding -> { };
+    private Consumer<String> errorListener = message -> { };
     private volatile long releasableIndex;
     private volatile long newestIndex;
     private volatile long newestBytes;
     private volatile long allBytes;
     private volatile SnapshotManifest newest;
     private volatile long errorCount;
+    private volatile long damagedCount;
+    private volatile long failedMergeCount;
+    private volatile long failedRemovalCount;
     private volatile String lastError;
+    /** For a listener that is set after the error. */
+    private String lastFailure;
 
     SnapshotShelf(final StorageIo io, final SnapshotContext context) {
-        spares = new SparePageFiles(io, context.removal() == null ? io::delete : context.removal()::delete, context.dir(), this::error);
+        spares = new SparePageFiles(io, context.removal() == null ? io::delete : context.removal()::delete, context.dir(), this::onRemovalFailed);
         directory = new SnapshotDirectory(io, spares::retire, context.dir());
+        leftovers = new Leftovers(io, context.dir(), directory);
         trailingEntries = context.trailingEntries();
         keepsFallback = context.fallback();
     }
@@ -47,6 +66,9 @@ final class SnapshotShelf {
     /** The state in memory descends from this one now. */
     void descend(final SnapshotManifest manifest) {
         lineage = manifest;
+        if (manifest != null) {
+            received.clear();
+        }
     }
 
     /** Counts a published snapshot in. */
@@ -55,11 +77,17 @@ final class SnapshotShelf {
         refresh();
     }
 
+    void addReceived(final SnapshotManifest manifest) {
+        received.add(manifest.name());
+        add(manifest);
+    }
+
     void refresh() {
         newest = catalog.newest();
         newestIndex = newest == null ? 0 : newest.index();
         newestBytes = newest == null ? 0 : newest.storedBytes();
         releasableIndex = keepsFallback ? catalog.releasableIndex(trailingEntries) : Math.max(0, newestIndex - trailingEntries);
+        releasedIndex = Math.max(releasedIndex, keepsFallback ? releasableIndex : 0);
         measure();
     }
 
@@ -73,17 +101,17 @@ final class SnapshotShelf {
         measure();
     }
 
-    /** Renames damaged snapshots, and those built on them, so that nothing counts on them any more. */
-    void setAside(final List<String> names, final List<String> skipped, final List<SnapshotFinding> found) {
+    /** Takes damaged snapshots, and those built on them, out of the catalog. The disk does not change. */
+    void reject(final List<String> names, final List<String> skipped, final List<SnapshotFinding> found) {
         for (final String name : names) {
-            setAside(name, skipped, found);
+            reject(name, skipped);
         }
         List<SnapshotManifest> broken = catalog.broken();
         while (!broken.isEmpty()) {
             for (final SnapshotManifest dependant : broken) {
                 found.add(new SnapshotFinding(dependant.name(), "", 0, -1, "it is built on a damaged snapshot: base " +
                     dependant.base().orElseThrow().name()));
-                setAside(dependant.name(), skipped, found);
+                reject(dependant.name(), skipped);
             }
             broken = catalog.broken();
         }
@@ -93,29 +121,95 @@ final class SnapshotShelf {
         refresh();
     }
 
-    private void setAside(final String name, final List<String> skipped, final List<SnapshotFinding> found) {
+    private void reject(final String name, final List<String> skipped) {
         catalog.remove(name);
         skipped.add(name);
-        final String error = directory.setAside(name);
-        if (error == null) {
-            damaged.remove(name + SnapshotNames.DAMAGED);
-            damaged.add(name + SnapshotNames.DAMAGED);
-        } else {
-            found.add(new SnapshotFinding(name, "", 0, -1, error));
+        rejected.add(name);
+        damagedCount++;
+    }
+
+    /** Sets the rejected snapshots aside, unless no other is left that the log is sure to continue: the last chain keeps its names. */
+    void renameUnlessLast() {
+        if (newest != null && newestIndex >= releasedIndex || received.containsAll(rejected)) {
+            renameRejected(-1);
         }
     }
 
-    /** Damage that was noticed while the node runs. */
+    /** Sets aside the rejected snapshots after an index. One that cannot be renamed is tried again by the next call. */
+    void renameRejected(final long afterIndex) {
+        for (final String name : List.copyOf(rejected)) {
+            if (SnapshotNames.index(name) > afterIndex) {
+                final String error = directory.contains(name) ? directory.setAside(name) : null;
+                if (error != null) {
+                    error("the snapshot " + name + " is damaged, and " + error);
+                    continue;
+                }
+                rejected.remove(name);
+                damaged.remove(name + SnapshotNames.DAMAGED);
+                damagedAtOpen.remove(name + SnapshotNames.DAMAGED);
+                if (directory.contains(name + SnapshotNames.DAMAGED)) {
+                    damaged.add(name + SnapshotNames.DAMAGED);
+                }
+            }
+        }
+    }
+
+    /** Damage that was noticed while the node runs. The caller reports it. */
     void drop(final List<String> names, final List<SnapshotFinding> found) {
-        setAside(names, new ArrayList<>(), found);
-        error("a snapshot is damaged: " + found.get(0));
+        reject(names, new ArrayList<>(), found);
+        renameUnlessLast();
+        count("a snapshot is damaged: " + found.get(0));
+    }
+
+    void reportTo(final Consumer<SnapshotFinding> onDamage, final Consumer<String> onError) {
+        damageListener = onDamage;
+        errorListener = onError;
+        if (lastFailure != null) {
+            onError.accept(lastFailure);
+        }
+    }
+
+    void report(final SnapshotFinding finding) {
+        damageListener.accept(finding);
+    }
+
+    /** @param message null if the merge has found damage, which is reported as such. */
+    void onMergeFailed(final String message) {
+        failedMergeCount++;
+        error(message);
+    }
+
+    /** @param message null if nothing has failed. */
+    void onRemovalFailed(final String message) {
+        if (message != null) {
+            failedRemovalCount++;
+            error(message);
+        }
     }
 
     void error(final String message) {
         if (message != null) {
-            lastError = message;
-            errorCount++;
+            count(message);
+            lastFailure = message;
+            errorListener.accept(message);
         }
+    }
+
+    private void count(final String message) {
+        lastError = message;
+        errorCount++;
+    }
+
+    long damagedCount() {
+        return damagedCount;
+    }
+
+    long failedMergeCount() {
+        return failedMergeCount;
+    }
+
+    long failedRemovalCount() {
+        return failedRemovalCount;
     }
 
     long releasableIndex() {

@@ -3,6 +3,7 @@ package io.cairn.snapshot;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.ManifestText.ManifestException;
 import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.snapshot.directory.Leftovers;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.snapshot.format.Findings;
@@ -27,6 +28,7 @@ public final class SnapshotStore implements AutoCloseable {
     private final SnapshotUpkeep upkeep;
     private final CatalogReader catalogReader;
     private final CachedArenas cached;
+    private final SnapshotDamage damage;
     private SnapshotBuffers buffers;
     private SnapshotWriter writer;
     private SnapshotInstaller installer;
@@ -42,7 +44,7 @@ public final class SnapshotStore implements AutoCloseable {
      *
      * @param context concluded.
      * @throws SnapshotException if a snapshot was written by a newer build.
-     * @throws StorageException  if the directory cannot be read or forced.
+     * @throws StorageException  if the directory or a manifest cannot be read, or the directory cannot be fsynced.
      */
     public SnapshotStore(final SnapshotContext context) {
         this.context = context;
@@ -50,16 +52,19 @@ public final class SnapshotStore implements AutoCloseable {
         shelf = new SnapshotShelf(io, context);
         upkeep = new SnapshotUpkeep(context, shelf);
         cached = new CachedArenas(context, shelf);
+        damage = new SnapshotDamage(context, shelf);
         catalogReader = new CatalogReader(context, shelf.catalog);
         io.createDirectories(context.dir());
         final List<String> names = io.list(context.dir());
         for (final String name : names) {
             if (SparePageFiles.DIRECTORY.equals(name)) {
                 shelf.spares.deleteLeftovers();
-            } else if (SnapshotNames.isSnapshot(name, SnapshotNames.TMP) || SnapshotNames.isSnapshot(name, SnapshotNames.DELETING)) {
-                shelf.error(shelf.directory.removeOrphan(name));
+            } else if (Leftovers.isLeftover(name)) {
+                shelf.onRemovalFailed(shelf.directory.removeOrphan(name));
+                shelf.leftovers.suspect();
             } else if (SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED)) {
                 shelf.damaged.add(name);
+                shelf.damagedAtOpen.add(name);
             } else if (SnapshotNames.isSnapshot(name) && !names.contains(name + SnapshotNames.DELETING)) {
                 catalogReader.read(name);
             }
@@ -131,7 +136,8 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Restores the newest snapshot that is whole. A damaged one is set aside as {@code <name>.damaged} and the one before is tried.
+     * Restores the newest snapshot that is intact. Damaged ones are skipped, and set aside as {@code <name>.damaged} if an older one was restored.
+     * A {@link StorageException} means an error that may pass, and nothing was changed.
      *
      * @param factory makes blank arenas.
      * @return what was loaded and what was skipped.
@@ -141,53 +147,39 @@ public final class SnapshotStore implements AutoCloseable {
     public RestoreReport restoreNewest(final ArenaFactory factory) {
         final List<SnapshotFinding> found = new ArrayList<>(catalogReader.findings());
         final List<String> skipped = new ArrayList<>();
-        shelf.setAside(List.copyOf(catalogReader.unusable()), skipped, found);
+        shelf.reject(List.copyOf(catalogReader.unusable()), skipped, found);
         catalogReader.unusable().clear();
         catalogReader.findings().clear();
         LoadedSnapshot loaded = null;
         while (loaded == null && shelf.catalog.newest() != null) {
             final SnapshotManifest top = shelf.catalog.newest();
-            checkOwner(top);
+            SnapshotReader.checkOwner(context, top);
             try (SnapshotChain chain = SnapshotReader.open(context, shelf.catalog.chain(top))) {
                 loaded = new SnapshotReader(context).restore(top, factory, chain);
                 if (loaded == null) {
                     found.addAll(SnapshotFinding.of(chain));
-                    shelf.setAside(chain.damaged(), skipped, found);
+                    shelf.reject(chain.damaged(), skipped, found);
                 }
             }
         }
         shelf.descend(loaded == null ? null : loaded.manifest());
         if (loaded != null) {
             cached.onRestored(loaded);
+            shelf.renameUnlessLast();
         }
         return new RestoreReport(Optional.ofNullable(loaded), List.copyOf(skipped), List.copyOf(found));
     }
 
-    private void checkOwner(final SnapshotManifest manifest) {
-        final String where = "the snapshot " + manifest.name() + " in " + context.dir();
-        if (!context.anyCluster() && manifest.clusterId() != context.clusterId()) {
-            throw new SnapshotException(where + " belongs to cluster " + manifest.clusterId() + ", this node to cluster " + context.clusterId() +
-                ": give this node its own directory");
-        }
-        if (!manifest.machineName().equals(context.machineName())) {
-            throw new SnapshotException(where + " was made by the state machine " + manifest.machineName() + ", this node runs " +
-                context.machineName() + ": run the machine that made it, or use another directory");
-        }
-        if (manifest.machineVersion() > context.machineVersion()) {
-            throw new SnapshotException(where + " was made by version " + manifest.machineVersion() +
-                " of the state machine, this node runs version " + context.machineVersion() + ": run the newer version");
-        }
-    }
-
     /**
      * Checks every byte of a snapshot. A damaged one is set aside with all that is built on it, and the next snapshot is a full one if the state's
-     * own was among them.
+     * own was among them. The last chain is no longer used, but keeps its names until a new snapshot replaces it.
      *
      * @param manifest of {@link #list()}.
      * @return what is wrong, with file and offset; empty if it is whole.
+     * @throws StorageException if it cannot be read now, for a reason that may pass.
      */
     public List<SnapshotFinding> verify(final SnapshotManifest manifest) {
-        final List<SnapshotFinding> found = new ArrayList<>(new SnapshotVerifier(io).verify(context.dir(), manifest.name()));
+        final List<SnapshotFinding> found = new ArrayList<>(new SnapshotVerifier(io).findDamage(context.dir(), manifest.name()));
         if (!found.isEmpty() && shelf.catalog.get(manifest.name()) != null) {
             upkeep.cancelMerge();
             shelf.drop(List.of(manifest.name()), found);
@@ -205,7 +197,9 @@ public final class SnapshotStore implements AutoCloseable {
         final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
         boolean isWhole = chain != null;
         for (int i = 0; isWhole && i < chain.size(); i++) {
-            isWhole = verify(chain.get(i)).isEmpty();
+            final List<SnapshotFinding> found = verify(chain.get(i));
+            found.stream().limit(1).forEach(shelf::report);
+            isWhole = found.isEmpty();
         }
         return isWhole;
     }
@@ -254,6 +248,8 @@ public final class SnapshotStore implements AutoCloseable {
             throw new SnapshotException(refusal);
         }
         try {
+            // A damaged snapshot with a higher index would be preferred to this one at the next start.
+            shelf.renameRejected(request.index);
             upkeep.onSnapshotBegun(base != null && isInUse);
             cached.onBegun(request.tables.arena());
             request.createdMs = shelf.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
@@ -314,12 +310,14 @@ public final class SnapshotStore implements AutoCloseable {
                 shelf.descend(isInUse ? manifest : null);
                 shelf.add(manifest);
                 cached.onPublished(arena, manifest);
+                shelf.renameRejected(-1);
                 upkeep.retry();
             }
 
             @Override
             public void onDone() {
                 writer = null;
+                shelf.leftovers.suspect();
             }
         };
     }
@@ -345,7 +343,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return takes the chunks.
      */
     public SnapshotInstaller install(final SnapshotManifest manifest, final long topIndex) {
-        checkOwner(manifest);
+        SnapshotReader.checkOwner(context, manifest);
         if (installer != null) {
             throw new SnapshotException("the snapshot " + installer.manifest().name() + " is being received: wait until it is done, or cancel it");
         }
@@ -353,6 +351,7 @@ public final class SnapshotStore implements AutoCloseable {
             throw new SnapshotException("there is a snapshot of index " + newestIndex() + " already, " + manifest.name() + " would add nothing");
         }
         // One that was set aside under this name is what the one that comes replaces.
+        shelf.renameRejected(-1);
         if (shelf.directory.isInUse(manifest.name())) {
             throw new SnapshotException("there is something named " + manifest.name() + " in " + context.dir() + " already: move it away");
         }
@@ -399,7 +398,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws SnapshotException if it is damaged, or does not fit the arena.
      */
     public LoadedSnapshot restore(final SnapshotManifest manifest, final ArenaFactory factory) {
-        checkOwner(manifest);
+        SnapshotReader.checkOwner(context, manifest);
         final List<SnapshotManifest> manifests = shelf.catalog.chain(manifest);
         if (manifests == null) {
             throw new SnapshotException("a base of the snapshot " + manifest.name() + " is missing");
@@ -410,6 +409,7 @@ public final class SnapshotStore implements AutoCloseable {
             if (loaded == null) {
                 final List<SnapshotFinding> found = new ArrayList<>(SnapshotFinding.of(chain));
                 shelf.drop(chain.damaged(), found);
+                shelf.report(found.get(0));
                 throw new SnapshotException("the snapshot " + manifest.name() + " is damaged and was set aside: " + found.get(0));
             }
             cached.onRestored(loaded);
@@ -448,10 +448,11 @@ public final class SnapshotStore implements AutoCloseable {
 
     private void onInstalled(final SnapshotManifest manifest) {
         installer = null;
+        shelf.leftovers.suspect();
         if (manifest != null) {
             // The state in memory does not descend from it.
             shelf.descend(null);
-            shelf.add(manifest);
+            shelf.addReceived(manifest);
             upkeep.retry();
         }
     }
@@ -474,21 +475,26 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public int doWork(final long nowNs) {
         final int cacheWork = cached.doWork(nowNs, writer != null && !writer.waitsForRate(nowNs));
+        if (writer == null && installer == null && !upkeep.isMerging()) {
+            shelf.leftovers.doWork(nowNs);
+        }
         // Beside a snapshot, only a merge may claim its turn.
         return writer == null ? cacheWork + upkeep.doWork(nowNs) : upkeep.doWorkBesideSnapshot(nowNs);
     }
 
     /**
      * Takes note of a damaged page that a read has met, and sets its snapshot aside with all that is built on it. The arena still lacks the page:
-     * restore the newest snapshot that is left.
+     * restore the newest snapshot that is left. If the read met a passing error, nothing is set aside.
      *
      * @param arena of a {@link PageCache}, restored from or written to this store.
      * @return the damage; empty if none was met since the last call.
      */
     public List<SnapshotFinding> setAsideDamaged(final PageArena arena) {
         final List<SnapshotFinding> found = takeDamage(arena);
-        if (!found.isEmpty()) {
-            setAside(found.get(0));
+        try {
+            found.stream().filter(damage::isConfirmed).forEach(this::setAside);
+        } catch (final StorageException e) {
+            shelf.error("a page cannot be read now: " + e.getMessage());
         }
         return found;
     }
@@ -500,12 +506,12 @@ public final class SnapshotStore implements AutoCloseable {
      * @return the damage; empty if none was met since the last call.
      */
     public List<SnapshotFinding> takeDamage(final PageArena arena) {
-        final Findings damage = CachedArenas.takeDamage(arena);
-        return damage == null ? List.of() : SnapshotFinding.of(damage).subList(0, 1);
+        final Findings found = CachedArenas.takeDamage(arena);
+        return found == null ? List.of() : SnapshotFinding.of(found).subList(0, 1);
     }
 
     /**
-     * Sets a damaged snapshot aside with all that is built on it. Does nothing if it is gone already.
+     * Sets a damaged snapshot aside with all that is built on it, even the last chain. Does nothing if it is gone already.
      *
      * @param finding names the snapshot.
      */
@@ -514,6 +520,7 @@ public final class SnapshotStore implements AutoCloseable {
             upkeep.cancelMerge();
             shelf.drop(List.of(finding.snapshot()), new ArrayList<>(List.of(finding)));
         }
+        shelf.renameRejected(-1);
     }
 
     /**
@@ -523,14 +530,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return the last included index of the newest snapshot that does not need that one; 0 if there is none.
      */
     public long newestIndexWithout(final String name) {
-        long index = 0;
-        for (final SnapshotManifest manifest : shelf.catalog.all()) {
-            final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
-            if (chain != null && chain.stream().noneMatch(element -> element.name().equals(name))) {
-                index = Math.max(index, manifest.index());
-            }
-        }
-        return index;
+        return shelf.catalog.newestIndexWithout(name);
     }
 
     /**
@@ -551,6 +551,15 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public SnapshotUpkeep upkeep() {
         return upkeep;
+    }
+
+    /**
+     * What reports damage and failures, and takes intact snapshots back.
+     *
+     * @return its controls.
+     */
+    public SnapshotDamage damage() {
+        return damage;
     }
 
     /**

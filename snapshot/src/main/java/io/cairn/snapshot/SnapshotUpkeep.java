@@ -261,6 +261,7 @@ public final class SnapshotUpkeep {
             damage = null;
             cancelMerge();
             shelf.drop(chain.names().stream().filter(name -> shelf.catalog.get(name) != null).toList(), new ArrayList<>(chain.findings()));
+            shelf.report(chain.findings().get(0));
         }
     }
 
@@ -303,7 +304,10 @@ public final class SnapshotUpkeep {
             if (chain != null) {
                 chain.forEach(element -> givenUp.add(element.name()));
             }
-            shelf.error(error);
+            shelf.onRemovalFailed(error);
+        }
+        if (shelf.directory.contains(name + SnapshotNames.DELETING)) {
+            shelf.leftovers.suspect();
         }
         if (!shelf.directory.contains(name)) {
             shelf.damaged.remove(name);
@@ -375,13 +379,16 @@ public final class SnapshotUpkeep {
         mergeFailedTop = top.name();
         if (e instanceof DamagedChainException) {
             damage = (DamagedChainException)e;
+            shelf.onMergeFailed(null);
         } else {
-            shelf.error("the chain of " + top.name() + " could not be merged: " + e.getMessage());
+            shelf.onMergeFailed("the chain of " + top.name() + " could not be merged, which is tried again after the next snapshot: " +
+                e.getMessage());
         }
     }
 
     private void endMerge() {
         merger = null;
+        shelf.leftovers.suspect();
         if (buffers != null) {
             buffers.close();
             buffers = null;

@@ -69,29 +69,40 @@ public final class SnapshotVerifier {
      */
     public SnapshotManifest manifest(final Path dir, final String name) {
         final Findings findings = new Findings(name);
-        final SnapshotManifest manifest = readManifest(io, dir, name, findings);
-        if (manifest == null) {
-            throw new SnapshotException(SnapshotFinding.of(findings).get(0).toString());
+        try {
+            final SnapshotManifest manifest = readManifest(io, dir.resolve(name), findings);
+            if (manifest != null) {
+                return manifest;
+            }
+        } catch (final StorageException e) {
+            findings.add(SnapshotManifest.FILE_NAME, 0, -1, e.getMessage());
         }
-        return manifest;
+        throw new SnapshotException(SnapshotFinding.of(findings).get(0).toString());
     }
 
-    /** Reads a manifest; null if the findings say why not. Throws {@link SnapshotException} for one that is whole, but of another format. */
-    static SnapshotManifest readManifest(final StorageIo io, final Path dir, final String name, final Findings findings) {
+    /**
+     * Reads the manifest of the snapshot that the findings name.
+     *
+     * @param dir of that snapshot.
+     * @return null if it is damaged.
+     * @throws SnapshotException if it is intact, but of another format.
+     * @throws StorageException  if it cannot be read, for a reason that may pass.
+     */
+    static SnapshotManifest readManifest(final StorageIo io, final Path dir, final Findings findings) {
         try {
-            final byte[] bytes = FileBytes.readAll(io, dir.resolve(name).resolve(SnapshotManifest.FILE_NAME), ManifestText.LENGTH_MAX);
+            final byte[] bytes = FileBytes.readAll(io, dir.resolve(SnapshotManifest.FILE_NAME), ManifestText.LENGTH_MAX);
             final SnapshotManifest manifest = ManifestText.parse(bytes);
-            if (manifest.name().equals(name)) {
+            if (manifest.name().equals(findings.snapshot())) {
                 return manifest;
             }
             findings.add(SnapshotManifest.FILE_NAME, 0, -1, "it is the manifest of " + manifest.name() + ": directories or files were swapped");
         } catch (final ManifestException e) {
             if (e.isOfAnotherFormat()) {
-                throw new SnapshotException(dir.resolve(name).resolve(SnapshotManifest.FILE_NAME) + ": " + e.getMessage());
+                throw new SnapshotException(dir.resolve(SnapshotManifest.FILE_NAME) + ": " + e.getMessage());
             }
             findings.add(SnapshotManifest.FILE_NAME, e.offset(), -1, e.getMessage());
         } catch (final StorageException e) {
-            findings.add(SnapshotManifest.FILE_NAME, 0, -1, e.getMessage());
+            findings.add(SnapshotManifest.FILE_NAME, 0, -1, FileBytes.requireDamage(io, dir, e));
         }
         return null;
     }
@@ -102,20 +113,39 @@ public final class SnapshotVerifier {
      *
      * @param dir  the snapshot directory.
      * @param name of the snapshot.
-     * @return what is wrong; empty if it is whole, or if a running node removed it meanwhile.
+     * @return what is wrong, which may be that a file cannot be read now; empty if it is intact, or if a running node removed it meanwhile.
      */
     public List<SnapshotFinding> verify(final Path dir, final String name) {
         final Findings findings = new Findings(name);
-        SnapshotManifest manifest = null;
         try {
-            manifest = readManifest(io, dir, name, findings);
-        } catch (final SnapshotException e) {
-            findings.add(SnapshotManifest.FILE_NAME, 0, -1, e.getMessage());
+            final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
+            if (manifest != null) {
+                checkEntries(dir.resolve(name), manifest, findings);
+                checkFiles(dir, dir.resolve(name), manifest, findings);
+            }
+        } catch (final StorageException e) {
+            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, e.getMessage());
         }
+        return io.exists(dir.resolve(name)) ? SnapshotFinding.of(findings) : List.of();
+    }
+
+    /** As {@link #verify}, but finds only damage: files that do not belong there are ignored, and an error that may pass is thrown. */
+    List<SnapshotFinding> findDamage(final Path dir, final String name) {
+        final Findings findings = new Findings(name);
+        final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
         if (manifest != null) {
             checkFiles(dir, dir.resolve(name), manifest, findings);
         }
         return io.exists(dir.resolve(name)) ? SnapshotFinding.of(findings) : List.of();
+    }
+
+    private SnapshotManifest readAnyManifest(final Path dir, final Findings findings) {
+        try {
+            return readManifest(io, dir, findings);
+        } catch (final SnapshotException e) {
+            findings.add(SnapshotManifest.FILE_NAME, 0, -1, e.getMessage());
+            return null;
+        }
     }
 
     /**
@@ -128,7 +158,7 @@ public final class SnapshotVerifier {
      */
     public List<SnapshotFinding> verifyChain(final Path dir, final String name, final Map<String, List<SnapshotFinding>> known) {
         final List<SnapshotFinding> found = new ArrayList<>(findings(dir, name, known));
-        final SnapshotCatalog catalog = readCatalog(dir);
+        final SnapshotCatalog catalog = readCatalog(dir, false);
         String below = base(catalog, name);
         for (int i = 0; below != null && i < SnapshotCatalog.CHAIN_LENGTH_MAX; i++) {
             if (!findings(dir, below, known).isEmpty()) {
@@ -154,17 +184,21 @@ public final class SnapshotVerifier {
         return base == null ? manifest.base().orElseThrow().name() : base.name();
     }
 
-    /** The snapshots of a directory whose manifests this program can read. */
-    private SnapshotCatalog readCatalog(final Path dir) {
+    /** The snapshots of a directory whose manifests this program can read. If strict, an error that may pass is thrown. */
+    private SnapshotCatalog readCatalog(final Path dir, final boolean isStrict) {
         final SnapshotCatalog catalog = new SnapshotCatalog();
         for (final String name : names(dir)) {
             try {
-                final SnapshotManifest manifest = readManifest(io, dir, name, new Findings(name));
+                final SnapshotManifest manifest = readManifest(io, dir.resolve(name), new Findings(name));
                 if (manifest != null) {
                     catalog.add(manifest);
                 }
             } catch (final SnapshotException ignore) {
                 // It has a newer format, which verifying that snapshot reports.
+            } catch (final StorageException e) {
+                if (isStrict) {
+                    throw e;
+                }
             }
         }
         return catalog;
@@ -173,17 +207,18 @@ public final class SnapshotVerifier {
     /** Checks every file that a manifest names, wherever its directory is, and that what it is built on is among the snapshots. */
     void checkFiles(final Path snapshots, final Path dir, final SnapshotManifest manifest, final Findings findings) {
         try {
-            checkEntries(dir, manifest, findings);
             MachineFiles.check(io, dir, manifest.layout(), findings);
         } catch (final StorageException e) {
-            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, e.getMessage());
+            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, FileBytes.requireDamage(io, dir, e));
         }
         final ChainElement element = ChainElement.open(io, dir, manifest.layout(), findings);
         if (element != null) {
             try (element) {
                 PageCheck.checkPages(element, pace::onRead);
                 checkBase(snapshots, manifest, element, findings);
-            } catch (final StorageException | SnapshotException e) {
+            } catch (final StorageException e) {
+                element.onReadFailed(0, -1, e);
+            } catch (final SnapshotException e) {
                 findings.add(PageFile.FILE_NAME, 0, -1, e.getMessage());
             }
         }
@@ -216,7 +251,7 @@ public final class SnapshotVerifier {
         if (!manifest.isIncremental()) {
             return;
         }
-        final List<SnapshotManifest> chain = readCatalog(dir).chain(manifest);
+        final List<SnapshotManifest> chain = readCatalog(dir, true).chain(manifest);
         if (chain == null) {
             findings.add(SnapshotManifest.FILE_NAME, 0, -1, "its base snapshot is missing or has changed: base " +
                 manifest.base().orElseThrow().name());

@@ -45,19 +45,21 @@ public final class ChainElement implements AutoCloseable {
     public static ChainElement open(final StorageIo io, final Path dir, final SnapshotLayout layout, final Findings findings) {
         final long before = findings.total();
         PageIndex index = null;
+        boolean isIntact = false;
         try {
             index = PageIndex.load(io, dir, layout, findings);
             if (index != null) {
                 checkPageFile(io, dir, layout, index, findings);
+                isIntact = findings.total() == before;
             }
         } catch (final StorageException e) {
-            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, e.getMessage());
+            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, FileBytes.requireDamage(io, dir, e));
+        } finally {
+            if (index != null && !isIntact) {
+                index.close();
+            }
         }
-        if (index != null && findings.total() != before) {
-            index.close();
-            index = null;
-        }
-        return index == null ? null : new ChainElement(io, dir, layout.header(), index, findings);
+        return isIntact ? new ChainElement(io, dir, layout.header(), index, findings) : null;
     }
 
     private static void checkPageFile(
@@ -103,6 +105,11 @@ public final class ChainElement implements AutoCloseable {
 
     public StorageFile openPages() {
         return io.open(dir.resolve(PageFile.FILE_NAME), OpenMode.READ);
+    }
+
+    /** Records a failed read of the page file if it shows damage, and throws it otherwise. */
+    public void onReadFailed(final long position, final int page, final StorageException failure) {
+        findings.add(PageFile.FILE_NAME, position, page, FileBytes.requireDamage(io, dir, failure));
     }
 
     PageHeader header() {

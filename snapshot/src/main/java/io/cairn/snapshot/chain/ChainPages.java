@@ -112,7 +112,7 @@ public final class ChainPages implements PageProvider, AutoCloseable {
             if (wanted < position || wanted + pageSize > position + length) {
                 final int count = (int)Math.min(buffer.capacity(), endPosition - wanted);
                 if (!bypassesCache || !file.tryReadUncached(wanted, memory.slice(0, count))) {
-                    FileBytes.readFully(file, wanted, buffer, 0, count);
+                    read(wanted, count);
                 }
                 position = wanted;
                 length = count;
@@ -121,11 +121,20 @@ public final class ChainPages implements PageProvider, AutoCloseable {
             final int computed = Checksums.of(buffer, from, pageSize);
             if (computed != pages.checksum()) {
                 element.findings().addChecksum(PageFile.FILE_NAME, wanted, pages.page(), pageSize, computed, pages.checksum());
-                throw new StorageException(StorageException.Kind.IO, file.path(), "page " + pages.page() + " is damaged");
+                throw new StorageException(StorageException.Kind.DAMAGED, file.path(), "page " + pages.page() + " is damaged");
             }
             dst.putBytes(offset, buffer, from, pageSize);
             pages.advance();
             return computed;
+        }
+
+        private void read(final long wanted, final int count) {
+            try {
+                FileBytes.readFully(file, wanted, buffer, 0, count);
+            } catch (final StorageException e) {
+                element.onReadFailed(wanted, pages.page(), e);
+                throw e;
+            }
         }
 
         void close() {

@@ -5,9 +5,10 @@ import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageFile;
+import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
-import org.agrona.BufferUtil;
+import org.agrona.LangUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
@@ -64,7 +65,7 @@ public final class ChainReader {
             readPart(element, 0, pageCount);
             return;
         }
-        final AtomicReference<RuntimeException> failure = new AtomicReference<>();
+        final AtomicReference<Throwable> failure = new AtomicReference<>();
         final Thread[] others = new Thread[threads - 1];
         for (int i = 0; i < others.length; i++) {
             final int from = (int)((long)pageCount * (i + 1) / threads);
@@ -72,20 +73,22 @@ public final class ChainReader {
             others[i] = new Thread(() -> {
                 try {
                     readPart(element, from, to);
-                } catch (final RuntimeException e) {
+                } catch (final RuntimeException | Error e) {
                     failure.compareAndSet(null, e);
                 }
             }, "cairn-snapshot-reader-" + (i + 1));
             others[i].setDaemon(true);
-            others[i].start();
         }
         try {
+            for (final Thread other : others) {
+                other.start();
+            }
             readPart(element, 0, (int)((long)pageCount / threads));
         } finally {
             join(others);
         }
         if (failure.get() != null) {
-            throw failure.get();
+            LangUtil.rethrowUnchecked(failure.get());
         }
     }
 
@@ -108,7 +111,7 @@ public final class ChainReader {
 
     /** Reads the assigned pages with ids from {@code from} to below {@code to}. */
     private void readPart(final ChainElement element, final int from, final int to) {
-        final ByteBuffer memory = ByteBuffer.allocateDirect(READ_LENGTH);
+        final ByteBuffer memory = NativeMemory.allocate(READ_LENGTH);
         final UnsafeBuffer buffer = new UnsafeBuffer(memory);
         final StoredPages batchEnd = new StoredPages(element, from, to);
         final StoredPages pages = new StoredPages(element, from, to);
@@ -129,9 +132,9 @@ public final class ChainReader {
                 pace.accept(length);
             }
         } catch (final StorageException e) {
-            element.findings().add(PageFile.FILE_NAME, pages.isThere() ? PageFile.position(pages.slot(), pageSize) : 0, pages.page(), e.getMessage());
+            element.onReadFailed(pages.isThere() ? PageFile.position(pages.slot(), pageSize) : 0, pages.page(), e);
         } finally {
-            BufferUtil.free(memory);
+            NativeMemory.release(memory);
         }
     }
 

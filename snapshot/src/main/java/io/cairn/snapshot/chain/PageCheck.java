@@ -1,5 +1,6 @@
 package io.cairn.snapshot.chain;
 
+import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Findings;
@@ -7,8 +8,9 @@ import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageIndex;
+import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
-import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
@@ -30,7 +32,7 @@ public final class PageCheck {
         final int slots = header.isDense() ? header.storedPages() : header.pageCount();
         final int slotsMax = READ_LENGTH / pageSize;
         final StoredPages pages = new StoredPages(element, 0, header.pageCount());
-        final ByteBuffer memory = ByteBuffer.allocateDirect(READ_LENGTH);
+        final ByteBuffer memory = NativeMemory.allocate(READ_LENGTH);
         final UnsafeBuffer buffer = new UnsafeBuffer(memory);
         try (StorageFile file = element.openPages()) {
             for (int first = 0; first < slots; first += slotsMax) {
@@ -52,7 +54,34 @@ public final class PageCheck {
                 pace.accept((long)count * pageSize);
             }
         } finally {
-            BufferUtil.free(memory);
+            NativeMemory.release(memory);
+        }
+    }
+
+    /** Reads and checks one stored page. */
+    public static void checkPage(final ChainElement element, final int page) {
+        final PageBitmap stored = element.index().stored();
+        if (page < 0 || page >= stored.pageCount() || !stored.contains(page)) {
+            return;
+        }
+        final int pageSize = element.header().pageSize();
+        final int rank = stored.rank(page);
+        final long position = PageFile.position(element.slot(page, rank), pageSize);
+        final ByteBuffer memory = NativeMemory.allocate(pageSize);
+        final UnsafeBuffer buffer = new UnsafeBuffer(memory);
+        try (StorageFile file = element.openPages()) {
+            FileBytes.readFully(file, position, buffer, 0, pageSize);
+            final int computed = Checksums.of(buffer, 0, pageSize);
+            final int statedId = PageDescriptor.pageId(buffer.addressOffset());
+            if (computed != element.index().checksum(rank)) {
+                element.findings().addChecksum(PageFile.FILE_NAME, position, page, pageSize, computed, element.index().checksum(rank));
+            } else if (statedId != page) {
+                element.findings().add(PageFile.FILE_NAME, position, page, "it says it is page " + statedId);
+            }
+        } catch (final StorageException e) {
+            element.onReadFailed(position, page, e);
+        } finally {
+            NativeMemory.release(memory);
         }
     }
 

@@ -47,9 +47,14 @@ public final class SnapshotChain implements AutoCloseable {
         for (final SnapshotLayout layout : layouts) {
             final Findings found = new Findings(layout.name());
             chain.findings.add(found);
-            final ChainElement element = ChainElement.open(io, snapshots.resolve(layout.name()), layout, found);
-            if (element != null) {
-                chain.elements.add(element);
+            try {
+                final ChainElement element = ChainElement.open(io, snapshots.resolve(layout.name()), layout, found);
+                if (element != null) {
+                    chain.elements.add(element);
+                }
+            } catch (final RuntimeException | Error e) {
+                chain.close();
+                throw e;
             }
         }
         return chain;

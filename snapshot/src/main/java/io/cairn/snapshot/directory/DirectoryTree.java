@@ -4,9 +4,15 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.Consumer;
 
-/** Deletes directories through the port, which knows single files and empty directories only. */
+/**
+ * Deletes directories through the port, which knows single files and empty directories only.
+ *
+ * <p>FUSE and NFS keep a deleted file under a hidden name while it is open. Its directory then stays, which is no error: see {@link Leftovers}.
+ */
 public final class DirectoryTree {
     private static final int DEPTH_MAX = 8;
 
@@ -48,24 +54,43 @@ public final class DirectoryTree {
     static void removeRetired(final StorageIo io, final Path dir, final String name) {
         delete(io, dir.resolve(name));
         io.forceDirectory(dir);
-        delete(io, dir.resolve(name + SnapshotNames.DELETING));
+        if (!io.exists(dir.resolve(name))) {
+            delete(io, dir.resolve(name + SnapshotNames.DELETING));
+        }
     }
 
     private static void delete(final StorageIo io, final Consumer<Path> deletion, final Path path, final int depth) {
         if (!io.exists(path)) {
             return;
         }
+        final Set<String> busy = new HashSet<>();
         for (final String name : io.list(path)) {
             final Path child = path.resolve(name);
             try {
                 deletion.accept(child);
             } catch (final StorageException e) {
+                if (isHidden(name)) {
+                    continue;
+                }
                 if (e.kind() != StorageException.Kind.EXISTS || depth == DEPTH_MAX) {
                     throw e;
                 }
                 delete(io, deletion, child, depth + 1);
+                if (io.exists(child)) {
+                    busy.add(name);
+                }
             }
         }
-        io.delete(path);
+        try {
+            io.delete(path);
+        } catch (final StorageException e) {
+            if (e.kind() != StorageException.Kind.EXISTS || !io.list(path).stream().allMatch(name -> isHidden(name) || busy.contains(name))) {
+                throw e;
+            }
+        }
+    }
+
+    private static boolean isHidden(final String name) {
+        return name.startsWith(".fuse_hidden") || name.startsWith(".nfs");
     }
 }

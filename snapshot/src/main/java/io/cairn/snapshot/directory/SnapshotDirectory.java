@@ -58,6 +58,12 @@ public final class SnapshotDirectory {
         }
     }
 
+    /** Gives a snapshot that was set aside its name back, durably. */
+    public void takeBack(final String name) {
+        io.rename(dir.resolve(name + SnapshotNames.DAMAGED), dir.resolve(name));
+        io.forceDirectory(dir);
+    }
+
     /** Takes a snapshot away; returns what went wrong, or null. */
     public String remove(final String name) {
         try {

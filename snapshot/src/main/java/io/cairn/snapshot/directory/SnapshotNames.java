@@ -3,7 +3,7 @@ package io.cairn.snapshot.directory;
 /**
  * Names in the snapshot directory. {@code <index>-<term>-<created>} is a published snapshot; the same with a suffix is never read as one:
  * {@code .tmp} is being written, {@code .deleting} is going away (both are removed at open), {@code .damaged} failed a restore and is kept for a
- * person to look at until retention removes it.
+ * person to look at until retention removes it, or a start finds it intact.
  */
 public final class SnapshotNames {
     public static final String TMP = ".tmp";

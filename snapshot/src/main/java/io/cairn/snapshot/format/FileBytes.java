@@ -1,6 +1,7 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
@@ -8,6 +9,7 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** Whole reads and whole small files over the port. */
 public final class FileBytes {
@@ -18,12 +20,49 @@ public final class FileBytes {
     public static void readFully(final StorageFile file, final long position, final MutableDirectBuffer dst, final int offset, final int length) {
         int done = 0;
         while (done < length) {
-            final int read = file.read(position + done, dst, offset + done, length - done);
+            final int read = read(file, position + done, dst, offset + done, length - done);
             if (read <= 0) {
-                throw new StorageException(StorageException.Kind.IO, file.path(), "ends at " + (position + done) + " while " + length +
+                throw new StorageException(StorageException.Kind.DAMAGED, file.path(), "ends at " + (position + done) + " while " + length +
                     " bytes at " + position + " were read: the file is truncated");
             }
             done += read;
+        }
+    }
+
+    /** As {@link StorageFile#read}, with retries. */
+    static int read(final StorageFile file, final long position, final MutableDirectBuffer dst, final int offset, final int length) {
+        try {
+            return file.read(position, dst, offset, length);
+        } catch (final StorageException e) {
+            // The device is checked by requireDamage, which knows the other files.
+            return ReadRetry.repeat(file, e, () -> file.read(position, dst, offset, length), () -> true);
+        }
+    }
+
+    /**
+     * Decides whether a failure shows that a snapshot is damaged: a file is missing or too short, or cannot be read while another one can.
+     *
+     * @param dir of the snapshot.
+     * @return the message for a finding.
+     * @throws StorageException if the failure may pass.
+     */
+    public static String requireDamage(final StorageIo io, final Path dir, final StorageException failure) {
+        if (failure.kind() != StorageException.Kind.NOT_FOUND && failure.kind() != StorageException.Kind.DAMAGED) {
+            throw failure;
+        }
+        if (failure.getCause() instanceof StorageException readError && Stream.of(SnapshotLayout.MANIFEST_NAME, PageIndex.FILE_NAME,
+            PageFile.FILE_NAME).map(dir::resolve).noneMatch(other -> !other.equals(failure.path()) && isReadable(io, other))) {
+            throw readError;
+        }
+        return failure.getMessage();
+    }
+
+    private static boolean isReadable(final StorageIo io, final Path path) {
+        try (StorageFile file = io.open(path, OpenMode.READ)) {
+            return ReadRetry.isReadable(file, 0);
+        } catch (final StorageException e) {
+            // The device works if it can tell that a file is missing.
+            return e.kind() == StorageException.Kind.NOT_FOUND;
         }
     }
 
@@ -32,7 +71,7 @@ public final class FileBytes {
         try (StorageFile file = io.open(path, OpenMode.READ)) {
             final long size = file.size();
             if (size > lengthMax) {
-                throw new StorageException(StorageException.Kind.IO, path, size + " bytes, more than the " + lengthMax + " expected");
+                throw new StorageException(StorageException.Kind.DAMAGED, path, size + " bytes, more than the " + lengthMax + " expected");
             }
             final byte[] bytes = new byte[(int)size];
             readFully(file, 0, new UnsafeBuffer(bytes), 0, bytes.length);

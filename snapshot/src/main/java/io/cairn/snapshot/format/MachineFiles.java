@@ -1,11 +1,11 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.fsm.SnapshotSource;
+import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
-import org.agrona.BufferUtil;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -86,7 +86,7 @@ public final class MachineFiles implements SnapshotSource {
             if (!index.isValid() || !checkHead(index, layout.header(), files, findings)) {
                 return bytes;
             }
-            final ByteBuffer memory = ByteBuffer.allocateDirect(16 * BLOCK_LENGTH);
+            final ByteBuffer memory = NativeMemory.allocate(16 * BLOCK_LENGTH);
             final UnsafeBuffer buffer = new UnsafeBuffer(memory);
             int word = HEAD_LENGTH;
             for (final StoredFile file : files) {
@@ -94,7 +94,7 @@ public final class MachineFiles implements SnapshotSource {
                 word += blockCount(file) * Integer.BYTES;
                 bytes += file.lengthBytes();
             }
-            BufferUtil.free(memory);
+            NativeMemory.release(memory);
         }
         return bytes;
     }
@@ -142,7 +142,7 @@ public final class MachineFiles implements SnapshotSource {
                 }
             }
         } catch (final StorageException e) {
-            findings.add(file.name(), 0, -1, e.getMessage());
+            findings.add(file.name(), 0, -1, FileBytes.requireDamage(io, dir, e));
         }
         if (findings.total() == before && checksum != file.checksum()) {
             findings.add(file.name(), 0, -1, "every block is intact, but the file is not the one the manifest names");
@@ -176,7 +176,7 @@ public final class MachineFiles implements SnapshotSource {
     @Override
     public int read(final String name, final long position, final MutableDirectBuffer target, final int offset, final int length) {
         try (StorageFile file = io.open(dir.resolve(relativePath(name)), OpenMode.READ)) {
-            return file.read(position, target, offset, length);
+            return FileBytes.read(file, position, target, offset, length);
         }
     }
 

@@ -10,15 +10,10 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.RestoreReport;
-import io.cairn.snapshot.SnapshotContext;
-import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.WalContext;
-import io.cairn.wal.WalException;
-import io.cairn.wal.WalFinding;
-import io.cairn.wal.WalVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.GradualRemoval;
@@ -30,6 +25,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Everything a node has on disk, opened: the data directory's lock, the log, the snapshots, and the state as of the newest snapshot that is
@@ -46,44 +42,31 @@ public final class NodeStorage implements AutoCloseable {
     /** Directory of the scratch file below the data directory. */
     public static final String STATE_DIRECTORY = "state";
 
-    /** A state of this size is read in a few milliseconds, so it is always preloaded. */
-    private static final long PRELOAD_BYTES = 16 << 20;
-    private static final int SNAPSHOT_SLICE_MIN = 128 << 10;
-    private static final int SNAPSHOT_SLICE_MAX = 1 << 20;
-    private static final long SNAPSHOT_FORCE_MIN = 1 << 20;
-    private static final long SNAPSHOT_FORCE_MAX = 8 << 20;
-
-    /** Forces of a snapshot per second, about. */
-    private static final int SNAPSHOT_FORCE_RATE = 128;
-
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
     private final StorageIo storageIo;
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
-    private final List<String> warnings = new ArrayList<>();
-    /** What earlier attempts to open have met while they read the state. */
-    private List<String> earlierDamage;
+    private final NodeRecovery recovery;
     private WriteAheadLog log;
     private SnapshotStore snapshots;
-    private RestoreReport restoreReport;
     private final GradualRemoval snapshotRemoval;
     private final StateFactory states;
     /** Written before the threads start, and by the Snapshotter when a snapshot is installed. */
-    private volatile NodeState state;
+    private final AtomicReference<NodeState> state = new AtomicReference<>();
+    private LogPlace place;
     private LogCursor applierCursor;
     private long appliedIndex;
-    private long appliedTerm;
-    private boolean needsSnapshot;
     private long singleHistoryId;
     private int singleFeatureLevel;
 
-    private NodeStorage(final NodeSettings settings) {
+    private NodeStorage(final NodeSettings settings, final List<String> earlierDamage) {
         this.settings = settings;
         this.configuration = settings.configuration();
         this.storageIo = settings.storageIo();
         this.states = new StateFactory(settings);
         snapshotRemoval = new GradualRemoval(storageIo, snapshotDirectory(settings));
         open.push(snapshotRemoval);
+        recovery = new NodeRecovery(settings, states, snapshotRemoval, state, open::push, earlierDamage);
     }
 
     /**
@@ -94,31 +77,31 @@ public final class NodeStorage implements AutoCloseable {
      */
     public static NodeStorage open(final NodeSettings settings) {
         final List<String> damage = new ArrayList<>();
-        while (true) {
-            final NodeStorage storage = new NodeStorage(settings);
-            storage.earlierDamage = List.copyOf(damage);
+        final List<String> notes = new ArrayList<>();
+        for (boolean isFirst = true; ; isFirst = false) {
+            final NodeStorage storage = new NodeStorage(settings, damage);
             try {
-                storage.openAll();
-                return storage;
+                final List<String> takenBack = storage.openFiles(isFirst);
+                if (takenBack.isEmpty()) {
+                    storage.openState();
+                    notes.forEach(storage::warn);
+                    return storage;
+                }
+                takenBack.forEach(name -> notes.add("the snapshot " + name + " had been set aside as damaged; it is intact and was taken back"));
             } catch (final Throwable ex) {
                 try (storage) {
-                    // Each round sets a snapshot aside, so this ends.
-                    if (!(ex instanceof RuntimeException) || storage.state == null || !storage.setAsideDamaged(storage.state, damage)) {
+                    // Each further round sets a snapshot aside, so this ends.
+                    if (!(ex instanceof RuntimeException) || !storage.recovery.setAsideDamagedPage(damage)) {
                         throw ex;
                     }
                 }
             }
+            storage.close();
         }
     }
 
-    /** @return true if opening the state has met a damaged page, and its snapshot was set aside. */
-    private boolean setAsideDamaged(final NodeState opened, final List<String> lines) {
-        final List<SnapshotFinding> found = snapshots.setAsideDamaged(opened.tables().arena());
-        found.forEach(finding -> lines.add(finding.toString()));
-        return !found.isEmpty() && !storageIo.exists(snapshotDirectory().resolve(found.get(0).snapshot()));
-    }
-
-    private void openAll() {
+    /** @return the snapshots that were taken back. If there are any, the files must be opened again. */
+    private List<String> openFiles(final boolean mayTakeBack) {
         final Path dir = settings.dataDirectory();
         storageIo.createDirectories(dir);
         storageIo.overwriteInPlace(dir);
@@ -128,27 +111,23 @@ public final class NodeStorage implements AutoCloseable {
         MachineIdentity.check(storageIo, dir, settings.stateMachineName());
         founding().refuseNewer();
         singleHistoryId = settings.member() ? 0 : History.read(storageIo, dir);
-        final LogPlace place = new LogPlace(storageIo, dir, walDirectory());
+        place = new LogPlace(storageIo, dir, walDirectory());
         place.check(snapshotDirectory(), settings.member());
-        openLog(dir);
-        if (snapshots == null) {
-            openSnapshots(log.clusterId());
-        }
-        if (configuration.bool(ConfigKeys.VERIFY_ON_OPEN)) {
-            verifyAll(dir);
-        }
-        if (restoreReport == null) {
-            restoreState();
-        }
-        finishInstallation(dir);
-        checkLogMeetsSnapshot();
-        relieveLog();
+        return recovery.open(mayTakeBack);
+    }
+
+    private void openState() {
+        final Path dir = settings.dataDirectory();
+        recovery.restore();
+        log = recovery.log();
+        snapshots = recovery.snapshots();
+        appliedIndex = state().index();
         openMachine();
         positionCursor();
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
         singleFeatureLevel = place.note(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
         if (singleHistoryId == 0) {
-            singleHistoryId = state.manifest() == null ? log.clusterId() : History.of(state.manifest());
+            singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());
         }
     }
 
@@ -160,80 +139,6 @@ public final class NodeStorage implements AutoCloseable {
     /** @return the {@link FeatureLevel} that a single node may use: programs below it refuse the directory. */
     public int singleFeatureLevel() {
         return singleFeatureLevel;
-    }
-
-    /**
-     * Opens the log; where it refuses because of damage, the newest whole snapshot is restored first, and the log is opened without what that covers:
-     * a bad record behind a valid snapshot never stops a start.
-     */
-    private void openLog(final Path dir) {
-        if (settings.member()) {
-            openLogOfMember(dir);
-            return;
-        }
-        try {
-            log = new WriteAheadLog(walContext().conclude());
-        } catch (final WalException ex) {
-            if (ex.kind() != WalException.Kind.CORRUPT && ex.kind() != WalException.Kind.LOST ||
-                !WriteAheadLog.isFormatted(storageIo, walDirectory())) {
-                throw ex;
-            }
-            openSnapshots(WriteAheadLog.clusterIdOf(storageIo, walDirectory()));
-            restoreState();
-            if (appliedIndex == 0) {
-                throw ex;
-            }
-            log = new WriteAheadLog(walContext().coveredIndex(appliedIndex).conclude());
-            // What a crash tore is no damage.
-            if (log.repairs().count() > 0 || log.recovery().isEndLost() || log.recovery().tornIndex() <= 0) {
-                log.recovery().findings().forEach(finding -> warnings.add(finding.toString()));
-            }
-        }
-        if (warnings.isEmpty() && log.recovery().undecidedIndex() > 0) {
-            log.recovery().findings().forEach(finding -> warnings.add(finding.toString()));
-        }
-        open.push(log);
-    }
-
-    /**
-     * A member starts over damage that no snapshot covers: it repairs it from the others. Where it does not know any more what it promised, a copy of
-     * the file that is damaged does not say so either: it has to come back as a new one.
-     */
-    private void openLogOfMember(final Path dir) {
-        try {
-            if (WriteAheadLog.isFormatted(storageIo, walDirectory())) {
-                openSnapshots(WriteAheadLog.clusterIdOf(storageIo, walDirectory()));
-                restoreState();
-            }
-            final WalContext context = walContext();
-            if (appliedIndex > 0) {
-                context.covered(appliedIndex, appliedTerm, state.chain());
-            }
-            log = new WriteAheadLog(context.conclude());
-        } catch (final WalException ex) {
-            if (ex.kind() != WalException.Kind.CORRUPT && ex.kind() != WalException.Kind.LOST) {
-                throw ex;
-            }
-            throw new EngineException(ex.finding() + promisesLost(), ex);
-        }
-        open.push(log);
-        log.recovery().findings().forEach(finding -> warnings.add(finding.toString()));
-    }
-
-    private String promisesLost() {
-        final Path dir = settings.dataDirectory();
-        return ": this member's term and vote are lost, and must not be replaced with an older copy: delete " + dir +
-            (walDirectory().startsWith(dir) ? "" : " and " + walDirectory()) + " and start the member again, and the other members readmit it and "
-                + "send it all data (if there are no others, restore the whole directory from a copy)";
-    }
-
-    private void openSnapshots(final long clusterId) {
-        snapshots = new SnapshotStore(snapshotContext().clusterId(clusterId).conclude());
-        open.push(snapshots);
-    }
-
-    private WalContext walContext() {
-        return walContext(settings);
     }
 
     /**
@@ -265,54 +170,6 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * Where the rate is limited, small slices keep the Snapshotter from holding a core for long, and small forces from holding up the log's: a group
-     * that is forced meanwhile waits for what is queued before it.
-     */
-    private SnapshotContext snapshotContext() {
-        final long rate = configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE);
-        return new SnapshotContext()
-            .anyCluster(settings.member())
-            .sliceBytes(rate == 0 ? SNAPSHOT_SLICE_MAX : SNAPSHOT_SLICE_MIN)
-            .forceBytes(rate == 0 ? SNAPSHOT_FORCE_MAX : Math.min(SNAPSHOT_FORCE_MAX, Math.max(SNAPSHOT_FORCE_MIN, rate / SNAPSHOT_FORCE_RATE)))
-            .dir(snapshotDirectory())
-            .storageIo(storageIo)
-            .machineName(settings.stateMachineName())
-            .retain((int)configuration.integer(ConfigKeys.SNAPSHOT_RETAIN))
-            .chainMax((int)configuration.integer(ConfigKeys.SNAPSHOT_CHAIN_MAX))
-            .rateBytesPerSecond(rate)
-            .removal(rate != 0 && settings.backgroundThreads() ? snapshotRemoval : null)
-            .readThreads(settings.backgroundThreads() ? (int)configuration.integer(ConfigKeys.SNAPSHOT_READ_THREADS) : 1)
-            .preloadBytes(configuration.bool(ConfigKeys.STATE_PRELOAD) ? Long.MAX_VALUE : PRELOAD_BYTES)
-            .memory(CacheSize.memoryBytes(CacheSize.LIMITS), CacheSize.of(configuration))
-            .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
-            .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
-            .releasableLogBytes(index -> LogRetention.releasableBytes(configuration, log, index, Math.max(index, snapshots.newestIndex())));
-    }
-
-    /** Every byte on disk, not only what a start reads. A damaged log refuses to start; a damaged snapshot is set aside. */
-    private void verifyAll(final Path dir) {
-        final List<WalFinding> found = new ArrayList<>(WalVerifier.verify(storageIo, walDirectory()).findings());
-        // A spare holds nothing yet; what a crash left in it is overwritten before it is used.
-        found.removeIf(finding -> finding.file().getFileName().toString().startsWith("spare-"));
-        if (settings.member()) {
-            for (final WalFinding finding : found) {
-                warnings.add(finding.toString());
-                log.repairs().suspect(finding.index());
-                log.repairs().examineSuspect();
-            }
-            found.clear();
-        }
-        if (!found.isEmpty()) {
-            throw new EngineException(
-                found.get(0) + (found.size() > 1 ? " (and " + (found.size() - 1) + " more findings)" : "") +
-                    "; run 'cairn wal verify " + dir + "', or open without verify.on.open to see what recovery makes of it");
-        }
-        for (final SnapshotManifest manifest : snapshots.list()) {
-            snapshots.verify(manifest).forEach(finding -> warnings.add(finding.toString()));
-        }
-    }
-
-    /**
      * @param settings of a node.
      * @return where its log is.
      */
@@ -337,104 +194,16 @@ public final class NodeStorage implements AutoCloseable {
         return snapshotDirectory(settings);
     }
 
-    private void restoreState() {
-        restoreReport = snapshots.restoreNewest((pageSize, pageCount) -> states.newArena(pageSize));
-        if (restoreReport.loaded().isPresent()) {
-            state = new NodeState(states.withFormat(restoreReport.loaded().get()));
-            appliedIndex = state.index();
-            appliedTerm = state.term();
-        } else {
-            state = new NodeState(states.newTables());
-        }
-        open.push(() -> state.close());
-    }
-
-    /**
-     * A crash between the publication of a snapshot that came from another member and the end of the log before it is finished here: the intent says
-     * that the log may end before the snapshot, or before an earlier one of the same chain.
-     */
-    private void finishInstallation(final Path dir) {
-        final InstallIntent intent = InstallIntent.read(storageIo, dir);
-        if (intent == null) {
-            return;
-        }
-        final boolean isMeant = intent.index() > appliedIndex || intent.index() == appliedIndex && intent.term() == appliedTerm;
-        if (settings.member() && isMeant && !logHolds(appliedIndex, appliedTerm)) {
-            log.reset(appliedIndex, appliedTerm, state.chain());
-        }
-        InstallIntent.remove(storageIo, dir);
-    }
-
-    private boolean logHolds(final long index, final long term) {
-        return index <= log.lastIndex() && (index < log.firstIndex() - 1 || log.termAt(index) == term);
-    }
-
-    /** The log must begin at or before the entry behind the snapshot, and reach at least to the snapshot: a gap refuses to start. */
-    private void checkLogMeetsSnapshot() {
-        if (log.firstIndex() > appliedIndex + 1) {
-            if (settings.member()) {
-                if (log.lastIndex() < log.firstIndex() - 1) {
-                    throw new EngineException(walDirectory() + ": the log ends at entry " + log.lastIndex() + ", before entry " + log.firstIndex() +
-                        " where it starts, and the newest intact snapshot at entry " + appliedIndex + damagedSnapshots() + promisesLost());
-                }
-                needsSnapshot = true;
-                warnings.add("the log starts at entry " + log.firstIndex() + " but the newest intact snapshot ends at entry " + appliedIndex +
-                    damagedSnapshots() + ": requesting a snapshot from the other members");
-                return;
-            }
-            throw new EngineException(describeGap());
-        }
-        if (log.lastIndex() < appliedIndex) {
-            throw new EngineException(
-                "the log ends at entry " + log.lastIndex() + " before the snapshot at entry " + appliedIndex +
-                    ": bring back the log directory, acknowledged entries may be missing");
-        }
-        final long term = log.termAt(appliedIndex);
-        if (appliedIndex > 0 && term >= 0 && term != appliedTerm) {
-            throw new EngineException(
-                "entry " + appliedIndex + " has term " + term + " in the log and " + appliedTerm + " in the snapshot: " +
-                    "they are not of the same history; do not mix directories");
-        }
-    }
-
-    /**
-     * A log without room for another segment keeps nobody from opening it: if what was restored is intact, the log need not reach back
-     * before it.
-     */
-    private void relieveLog() {
-        if (!log.allocator().hasRoom() && appliedIndex > 0 && snapshots.isWhole(state.manifest())) {
-            log.relievePrefix(appliedIndex);
-            log.allocator().doWork();
-        }
-    }
-
     /** @return why a node that {@link #needsSnapshot()} cannot start by itself, and the remedy. */
     public String describeGap() {
-        return "the log starts at entry " + log.firstIndex() + " but the newest intact snapshot ends at entry " + appliedIndex +
-            ": entries between are missing; " + missingSnapshots();
-    }
-
-    private String missingSnapshots() {
-        return snapshots.list().isEmpty() && damage().isEmpty() ?
-            "there is no snapshot in " + snapshotDirectory() + ": mount its disk, set snapshot.dir to where they are, or restore a backup" :
-            "bring back a damaged snapshot directory or a backup" + damagedSnapshots();
-    }
-
-    private String damagedSnapshots() {
-        return damage().isEmpty() ? "" : " (" + damage().get(0) + ")";
-    }
-
-    private List<String> damage() {
-        final List<String> lines = new ArrayList<>(earlierDamage);
-        restoreReport.findings().forEach(finding -> lines.add(finding.toString()));
-        return lines;
+        return recovery.describeGap();
     }
 
     private void openMachine() {
         try {
-            states.complete(state);
+            states.complete(state());
         } catch (final StateFactory.RestoreException | DamagedPageException ex) {
-            throw new EngineException(ex.getMessage() + "; move that snapshot aside to start from the one before", ex);
+            throw new EngineException(ex.getMessage() + "; if that happens again, move that snapshot aside to start from the one before", ex);
         }
     }
 
@@ -531,9 +300,7 @@ public final class NodeStorage implements AutoCloseable {
      * @return the one before, to be closed by the caller once nobody uses it but through views, which stay valid.
      */
     public NodeState adopt(final NodeState next) {
-        final NodeState before = state;
-        state = next;
-        return before;
+        return state.getAndSet(next);
     }
 
     /**
@@ -563,28 +330,28 @@ public final class NodeStorage implements AutoCloseable {
 
     /** @return pages that {@code state.memory.max} and the heap admit to the state; its arena is larger. */
     public int admittedPages() {
-        return StateFactory.admittedPages(configuration, state.tables().arena().pageSize(), Runtime.getRuntime().maxMemory());
+        return StateFactory.admittedPages(configuration, state().tables().arena().pageSize(), Runtime.getRuntime().maxMemory());
     }
 
     /** @return the state in use. Any thread. */
     public NodeState state() {
-        return state;
+        return state.get();
     }
 
     /** @return the cache of the state in use; null where {@code state.storage} is {@code file}. Any thread. */
     public PageCache cache() {
-        return state.cache();
+        return state().cache();
     }
 
     /** @return true where entries between the newest whole snapshot and the log are missing here: nothing can be applied before another snapshot. */
     public boolean needsSnapshot() {
-        return needsSnapshot;
+        return recovery.needsSnapshot();
     }
 
     private void positionCursor() {
         applierCursor = log.newCursor();
         open.push(applierCursor);
-        if (!needsSnapshot && !applierCursor.seek(appliedIndex + 1)) {
+        if (!needsSnapshot() && !applierCursor.seek(appliedIndex + 1)) {
             throw new EngineException("entry " + (appliedIndex + 1) + " cannot be found in the log; run 'cairn wal verify'");
         }
     }
@@ -602,7 +369,7 @@ public final class NodeStorage implements AutoCloseable {
                 }
             }
         }
-        return state.timestampMs();
+        return state().timestampMs();
     }
 
     /** @return log time of the first entry in the log, in milliseconds since the epoch; 0 where there is none that can be read. */
@@ -629,7 +396,7 @@ public final class NodeStorage implements AutoCloseable {
 
     /** @return what restoring found. */
     public RestoreReport restoreReport() {
-        return restoreReport;
+        return recovery.report();
     }
 
     /** @return stands before the first entry to be applied. */
@@ -654,14 +421,12 @@ public final class NodeStorage implements AutoCloseable {
 
     /** @param line for whoever started the node, among the {@link #warnings}. */
     public void warn(final String line) {
-        warnings.add(line);
+        recovery.warn(line);
     }
 
     /** @return findings about snapshots that were skipped, one line each. */
     public List<String> warnings() {
-        final List<String> all = new ArrayList<>(warnings);
-        all.addAll(damage());
-        return all;
+        return recovery.warnings();
     }
 
     /** Closes everything in reverse order; the log forces and raises its floor. The first error is thrown, after all were tried. */

@@ -8,13 +8,15 @@ import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.RebuildHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.io.StorageException;
 
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -22,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * <p>
  * The damaged snapshot is set aside and the newest one that is left is restored; the Applier then applies the log again, without answering. A member
  * whose log does not reach back that far asks the others for a snapshot. Only the set-aside changes the disk, and a start would do the same, so a
- * crash needs no argument of its own.
+ * crash needs no argument of its own. After a passing read error nothing is set aside, and the same snapshot is restored once it can be read.
  * <p>
  * Owner: the Snapshotter.
  */
@@ -31,6 +33,9 @@ final class CacheUpkeep {
     private static final long RETIRED_BYTES_MIN = 64L << 20;
     /** Merges ignore their rate for this long after dirty pages filled their share. */
     private static final long PRESSURE_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long REBUILD_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** The node stops if it cannot read its snapshots for this long. */
+    private static final long REBUILD_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final NodeStorage storage;
     private final SnapshotStore store;
@@ -44,6 +49,10 @@ final class CacheUpkeep {
     private boolean hadTooManyCopies;
     private boolean isUnderPressure;
     private long dirtyNs;
+    /** The page that made the state in use unusable; null if there is none. */
+    private SnapshotFinding unread;
+    private long unreadSinceNs;
+    private long retryNs;
 
     CacheUpkeep(
         final NodeStorage storage,
@@ -105,6 +114,18 @@ final class CacheUpkeep {
         positions.snapshotsFailing.set(0);
     }
 
+    /** Between snapshots. A failed one is tried again after its backoff even if no trigger fires, because a failing member does not lead. */
+    void retryFailed(final long appliedIndex) {
+        if (positions.snapshotsFailing.get() == 0) {
+            return;
+        }
+        if (appliedIndex <= store.newestIndex()) {
+            positions.snapshotsFailing.set(0);
+        } else {
+            policy.shortenReplay();
+        }
+    }
+
     void onFailed() {
         if (!storage.state().tables().arena().memory().isDamaged()) {
             positions.snapshotsFailing.set(1);
@@ -117,18 +138,53 @@ final class CacheUpkeep {
      * @return true if a damaged page was found, and a new state is on its way to the Applier.
      * @throws EngineException if the page cannot be recovered.
      */
-    boolean beginRebuild() {
-        if (!storage.state().tables().arena().memory().isDamaged()) {
+    boolean beginRebuild(final long nowNs) {
+        final PageArena arena = storage.state().tables().arena();
+        if (!arena.memory().isDamaged()) {
+            unread = null;
             return false;
         }
-        final List<SnapshotFinding> found = store.takeDamage(storage.state().tables().arena());
-        final SnapshotFinding finding = found.get(0);
+        for (final SnapshotFinding found : store.takeDamage(arena)) {
+            unreadSinceNs = unread == null ? nowNs : unreadSinceNs;
+            retryNs = unread == null ? nowNs : retryNs;
+            unread = found;
+        }
+        if (unread == null || nowNs - retryNs < 0) {
+            return false;
+        }
+        try {
+            rebuild(unread);
+            unread = null;
+            return true;
+        } catch (final RuntimeException ex) {
+            if (!isReadFailure(ex)) {
+                throw ex;
+            }
+            final String cause = "the state cannot be read from its snapshot: " + ex.getMessage();
+            if (nowNs - unreadSinceNs >= REBUILD_TIMEOUT_NS) {
+                throw new EngineException(cause + "; check the disk, and start the node again", ex);
+            }
+            statistics.onError(new EngineException(cause + "; it is tried again", ex));
+            retryNs = nowNs + REBUILD_RETRY_NS;
+            return false;
+        }
+    }
+
+    private static boolean isReadFailure(final Throwable failure) {
+        return failure instanceof StorageException || failure instanceof DamagedPageException ||
+            failure.getCause() != null && isReadFailure(failure.getCause());
+    }
+
+    private void rebuild(final SnapshotFinding finding) {
+        final boolean isDamage = store.damage().isConfirmed(finding);
         final long firstIndex = Math.max(storage.log().firstIndex(), syncer.releaseBelow());
         final boolean hasPeers = positions.hasPeers.get() != 0;
-        if (!hasPeers && store.newestIndexWithout(finding.snapshot()) + 1 < storage.log().firstIndex()) {
+        if (isDamage && !hasPeers && store.newestIndexWithout(finding.snapshot()) + 1 < storage.log().firstIndex()) {
             throw unrecoverable(finding);
         }
-        store.setAside(finding);
+        if (isDamage) {
+            store.setAside(finding);
+        }
         final NodeState restored = storage.restoreAtMost(positions.applied.get());
         // A release of the log may be under way. A member with peers can do without; a node that is alone has to try.
         final boolean isContinued = restored.index() + 1 >= (hasPeers ? firstIndex : storage.log().firstIndex());
@@ -136,11 +192,15 @@ final class CacheUpkeep {
             restored.close();
             throw unrecoverable(finding);
         }
-        statistics.onDamage(new IllegalStateException("snapshot damaged: " + finding + "; it was set aside, and the state is rebuilt from " +
-            (isContinued ? "entry " + restored.index() + " and the log" : "a snapshot of another member")));
+        final String outcome = ", and the state is rebuilt from " +
+            (isContinued ? "entry " + restored.index() + " and the log" : "a snapshot of another member");
+        if (isDamage) {
+            statistics.onDamage(new IllegalStateException("snapshot damaged: " + finding + "; it was set aside" + outcome));
+        } else {
+            statistics.onError(new EngineException("a read has failed: " + finding + "; the snapshot is intact" + outcome));
+        }
         applier.rebuild().offer(restored, isContinued);
         applier.wakeup().signal();
-        return true;
     }
 
     /** @return true once the new state is in use. */

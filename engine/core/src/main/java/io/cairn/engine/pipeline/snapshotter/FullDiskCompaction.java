@@ -1,10 +1,13 @@
 package io.cairn.engine.pipeline.snapshotter;
 
+import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageException;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -27,6 +30,7 @@ final class FullDiskCompaction {
     private final SnapshotPolicy policy;
     private final SyncerRequests syncerRequests;
     private final LongSupplier neededFrom;
+    private final EngineStatistics statistics;
     private long coveredIndex;
     private long firstIndex;
     private long pauseNs = PAUSE_MIN_NS;
@@ -45,7 +49,9 @@ final class FullDiskCompaction {
         final SnapshotStore store,
         final SnapshotPolicy policy,
         final SyncerRequests syncerRequests,
-        final LongSupplier neededFrom) {
+        final LongSupplier neededFrom,
+        final EngineStatistics statistics) {
+        this.statistics = statistics;
         this.log = log;
         this.store = store;
         this.policy = policy;
@@ -70,11 +76,21 @@ final class FullDiskCompaction {
             request();
             return 0;
         }
-        if (store.isWhole(newest)) {
+        if (isIntact(newest)) {
             coveredIndex = newest.index();
             request();
         }
         return 1;
+    }
+
+    private boolean isIntact(final SnapshotManifest newest) {
+        try {
+            return store.isWhole(newest);
+        } catch (final StorageException ex) {
+            statistics.onError(new SnapshotException("the full log is not compacted, because a snapshot cannot be read now: " + ex.getMessage(), ex));
+            pauseNs = PAUSE_MIN_NS;
+            return false;
+        }
     }
 
     /** Whoever goes on from a snapshot may need less by now. */

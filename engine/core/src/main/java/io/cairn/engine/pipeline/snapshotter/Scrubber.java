@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
@@ -8,6 +9,7 @@ import io.cairn.wal.FaultyRange;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.WalException;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageException;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -78,7 +80,11 @@ final class Scrubber {
         }
         lastIndex = WriteAheadLog.index(log.durablePosition());
         phase = Phase.LOG;
-        cursor.seek(log.firstIndex());
+        try {
+            cursor.seek(log.firstIndex());
+        } catch (final WalException failure) {
+            onLogFailure(failure);
+        }
         return 1;
     }
 
@@ -104,13 +110,21 @@ final class Scrubber {
                             "'cairn wal verify'");
                 }
             }
-        } catch (final WalException damage) {
-            statistics.onDamage(damage);
-            damaged = true;
-            intactFromIndex = lastIndex + 1;
-            endLog();
+        } catch (final WalException failure) {
+            onLogFailure(failure);
         }
         return 1;
+    }
+
+    private void onLogFailure(final WalException failure) {
+        if (failure.kind() == WalException.Kind.IO) {
+            statistics.onError(failure);
+        } else {
+            statistics.onDamage(failure);
+            damaged = true;
+            intactFromIndex = lastIndex + 1;
+        }
+        endLog();
     }
 
     /** What is damaged in a member's log is repaired from the others: go on behind it, once it is known how far it reaches. */
@@ -154,11 +168,18 @@ final class Scrubber {
      * @return true when another one is due.
      */
     static boolean isDamaged(final SnapshotStore snapshots, final SnapshotManifest manifest, final EngineStatistics statistics) {
-        final List<SnapshotFinding> findings = snapshots.verify(manifest);
-        for (final SnapshotFinding finding : findings) {
-            statistics.onDamage(new IllegalStateException("snapshot damaged: " + finding + "; it was set aside, a new one is being taken"));
+        try {
+            final List<SnapshotFinding> findings = snapshots.verify(manifest);
+            findings.forEach(finding -> report(finding, statistics));
+            return !findings.isEmpty();
+        } catch (final StorageException ex) {
+            statistics.onError(new SnapshotException("the snapshot " + manifest.name() + " cannot be verified now: " + ex.getMessage(), ex));
+            return false;
         }
-        return !findings.isEmpty();
+    }
+
+    static void report(final SnapshotFinding finding, final EngineStatistics statistics) {
+        statistics.onDamage(new IllegalStateException("snapshot damaged: " + finding + "; it was set aside, a new one is being taken"));
     }
 
     /** The log may be about to begin anew: nothing of it is held. */

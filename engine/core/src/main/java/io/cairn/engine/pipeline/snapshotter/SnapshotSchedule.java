@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
@@ -48,6 +49,9 @@ final class SnapshotSchedule {
     private final SnapshotStore store;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
+    private final long logBytesMin;
+    private final long dirtyBytesMin;
+    private final long idleLogBytesMax;
     private final long replayNs;
     private final long idleNs;
     private final long triggerBytes;
@@ -59,7 +63,7 @@ final class SnapshotSchedule {
     private long activeLogBytes;
 
     SnapshotSchedule(
-        final EffectiveConfiguration configuration,
+        final NodeSettings settings,
         final SnapshotPolicy policy,
         final NodeStorage storage,
         final PipelinePositions positions,
@@ -70,9 +74,13 @@ final class SnapshotSchedule {
         store = storage.snapshots();
         this.positions = positions;
         this.counts = counts;
-        replayNs = configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY);
+        final EffectiveConfiguration configuration = settings.configuration();
+        logBytesMin = settings.hooks().scaled(LOG_BYTES_MIN);
+        dirtyBytesMin = settings.hooks().scaled(DIRTY_BYTES_MIN);
+        idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
+        replayNs = settings.hooks().scaled(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY));
         idleNs = configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
-        triggerBytes = configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES);
+        triggerBytes = settings.hooks().scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES));
         lastIndexAtStart = positions.appended.get();
         activeNs = nowNs;
         publishedNs = nowNs;
@@ -82,7 +90,7 @@ final class SnapshotSchedule {
     /** Between snapshots: tells the policy whether one is due, and the store whether it may compact. True if the node is idle. */
     boolean tick(final long nowNs) {
         final long logBytes = positions.appliedBytes.get();
-        if (logBytes - activeLogBytes > IDLE_LOG_BYTES_MAX) {
+        if (logBytes - activeLogBytes > idleLogBytesMax) {
             activeLogBytes = logBytes;
             activeNs = nowNs;
         }
@@ -122,13 +130,13 @@ final class SnapshotSchedule {
     /** One small entry can delete a whole range or table. */
     private boolean hasShrunk() {
         final long liveBytes = counts.livePages.get() * storage.state().tables().arena().pageSize();
-        return liveBytes > 0 && store.liveBytes() - liveBytes >= Math.max(LOG_BYTES_MIN, store.liveBytes() / 4);
+        return liveBytes > 0 && store.liveBytes() - liveBytes >= Math.max(logBytesMin, store.liveBytes() / 4);
     }
 
     /** Little log can change many pages of a large state, and a replay would have to read each from the disk. Any thread. */
     boolean isWorthASnapshot() {
         final PageCache cache = storage.cache();
-        return positions.appliedBytes.get() - covered.logBytes >= LOG_BYTES_MIN || cache != null && cache.dirtyBytes() >= DIRTY_BYTES_MIN;
+        return positions.appliedBytes.get() - covered.logBytes >= logBytesMin || cache != null && cache.dirtyBytes() >= dirtyBytesMin;
     }
 
     /** How long a restart would replay now. Any thread. */
@@ -139,7 +147,7 @@ final class SnapshotSchedule {
     /** Whether the log grows towards the next snapshot faster than this one is written. */
     boolean isLate(final SnapshotWriter writer) {
         final long logBytes = positions.appliedBytes.get() - frozen.logBytes;
-        if (logBytes < LOG_BYTES_MIN) {
+        if (logBytes < logBytesMin) {
             return false;
         }
         final double used = Math.max(

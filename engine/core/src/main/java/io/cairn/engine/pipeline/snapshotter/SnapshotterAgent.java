@@ -9,6 +9,7 @@ import io.cairn.engine.net.peer.Transport;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.node.storage.SimulationHooks;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.BackgroundPark;
@@ -22,6 +23,7 @@ import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.snapshot.SnapshotException;
+import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotRequest;
@@ -56,6 +58,9 @@ public final class SnapshotterAgent implements Agent {
         IDLE, CAPTURING, FORCING, WRITING, REBUILDING
     }
 
+    private static final long RATIO_FLOOR_BYTES = 64 << 20;
+    /** Also how long a member may stay unready after its snapshot disk works again. */
+    private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long TIDY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1);
     /** While the log grows and nothing is due: each wake-up takes a core from the agents that commands pass. */
@@ -79,6 +84,7 @@ public final class SnapshotterAgent implements Agent {
     private final EpochClock epochClock;
     private final NanoClock nanoClock;
     private final EngineStatistics statistics;
+    private final SimulationHooks hooks;
     private final Scrubber scrubber;
     private final OutcomeWriter outcomes;
     private final FullDiskCompaction relief;
@@ -141,6 +147,7 @@ public final class SnapshotterAgent implements Agent {
         final PipelineCounts counts = reports.counts();
         statistics = reports.statistics();
         failure = reports.failure();
+        hooks = settings.hooks();
         store = storage.snapshots();
         log = storage.log();
         epochClock = settings.epochClock();
@@ -156,15 +163,16 @@ public final class SnapshotterAgent implements Agent {
         scrubber = new Scrubber(
             log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null, nanoClock.nanoTime());
         sleepWatch = nanoClock instanceof SystemNanoClock ? new SleepWatch(SleepWatch.UPTIME, counts.sleptNs) : null;
-        schedule = new SnapshotSchedule(configuration, policy, storage, positions, counts, nanoClock.nanoTime());
+        schedule = new SnapshotSchedule(settings, policy, storage, positions, counts, nanoClock.nanoTime());
         received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
             positions, reports, received, received::incrementBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
-        relief = new FullDiskCompaction(log, store, policy, syncerRequests, logNeededFrom);
+        relief = new FullDiskCompaction(log, store, policy, syncerRequests, logNeededFrom, statistics);
         release = new LogRelease(configuration, log, store, syncerRequests, logNeededFrom);
         store.upkeep().logStart(this::logStart);
+        store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
         cache = new CacheUpkeep(storage, policy, positions, syncer, applier, statistics);
         compaction = new Compaction(storage, policy, release);
         pace = transfers == null || !settings.backgroundThreads() || transferBytesPerSecond == 0 ? null :
@@ -187,7 +195,9 @@ public final class SnapshotterAgent implements Agent {
         final SnapshotPolicy policy = new SnapshotPolicy(
             new SnapshotPolicy.Settings()
                 .entries(configuration.integer(ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES))
-                .bytes(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES))
+                .bytes(settings.hooks().scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES)))
+                .ratioFloorBytes(settings.hooks().scaled(RATIO_FLOOR_BYTES))
+                .backOffMaxNs(BACKOFF_MAX_NS)
                 .ratioPercent((int)(configuration.decimal(ConfigKeys.SNAPSHOT_TRIGGER_RATIO) * 100))
                 .intervalNs(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL)),
             nanoClock.nanoTime());
@@ -291,7 +301,7 @@ public final class SnapshotterAgent implements Agent {
         cache.tick(nowNs, state == State.IDLE);
         keepUp();
         return work + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
-            case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild() ? rebuild(nowNs) : decide(nowNs);
+            case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild(nowNs) ? rebuild(nowNs) : decide(nowNs);
             case REBUILDING -> rebuild(nowNs);
             case CAPTURING -> awaitCapture();
             case FORCING -> awaitDurable();
@@ -318,6 +328,11 @@ public final class SnapshotterAgent implements Agent {
     private long logStart() {
         return store.newestIndex() > positions.applied.get() || log.allocator().isOutOfSpace() ? Long.MAX_VALUE :
             Math.max(scrubber.intactFromIndex(), Math.max(log.firstIndex(), syncerRequests.releaseBelow()));
+    }
+
+    private void onDamage(final SnapshotFinding finding) {
+        Scrubber.report(finding, statistics);
+        policy.demand();
     }
 
     private int rebuild(final long nowNs) {
@@ -351,7 +366,9 @@ public final class SnapshotterAgent implements Agent {
             // The policy forgets a demand that it finds nothing for, as while a snapshot that was received is ahead of the state; who asked waits.
             policy.demand();
         }
-        if (policy.evaluate(cache.snapshotIndex(), positions.appliedBytes.get(), nowNs) != SnapshotPolicy.Trigger.NONE) {
+        cache.retryFailed(applied);
+        final SnapshotPolicy.Trigger trigger = policy.evaluate(cache.snapshotIndex(), positions.appliedBytes.get(), nowNs);
+        if (trigger != SnapshotPolicy.Trigger.NONE) {
             if (!isReceiving()) {
                 // Where one snapshot is due after the other, there is no other time for it.
                 store.removeExpendable();
@@ -360,6 +377,7 @@ public final class SnapshotterAgent implements Agent {
             cache.onSnapshotBegun();
             begunNs = nowNs;
             statistics.onSnapshotBegun();
+            hooks.onSnapshotBegun(trigger);
             handover.request();
             applierWakeup.signal();
             state = State.CAPTURING;
@@ -495,21 +513,24 @@ public final class SnapshotterAgent implements Agent {
     @Override
     public void onClose() {
         closed = true;
-        scrubber.close();
-        outcomes.close();
-        CloseHelper.close(sleepWatch);
-        received.dropAssembly();
-        if (transfers != null) {
-            transfers.close();
+        try {
+            scrubber.close();
+            outcomes.close();
+            CloseHelper.close(sleepWatch);
+            received.dropAssembly();
+            if (transfers != null) {
+                transfers.close();
+            }
+            if (writer != null) {
+                writer.cancel();
+                finish();
+            }
+        } finally {
+            demands.addAll(waiting);
+            waiting.clear();
+            refuseDemands();
+            compaction.fail(endCause("the compaction was done"));
         }
-        if (writer != null) {
-            writer.cancel();
-            finish();
-        }
-        demands.addAll(waiting);
-        waiting.clear();
-        compaction.fail(endCause("the compaction was done"));
-        refuseDemands();
     }
 
     /** When no agent runs any more: what the Applier captured after this agent had ended is let go. */

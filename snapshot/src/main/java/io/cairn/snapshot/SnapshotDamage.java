@@ -1,0 +1,127 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.chain.ChainElement;
+import io.cairn.snapshot.chain.PageCheck;
+import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.format.Findings;
+import io.cairn.wal.io.StorageException;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Damage and background failures of a {@link SnapshotStore}. Wrong bytes, a missing file and a lasting read error are damage. Any other error is
+ * thrown as a {@link StorageException} and changes nothing.
+ *
+ * <p>Owner: the thread of the store; the counts may be read by any thread.
+ */
+public final class SnapshotDamage {
+    private final SnapshotContext context;
+    private final SnapshotShelf shelf;
+
+    SnapshotDamage(final SnapshotContext context, final SnapshotShelf shelf) {
+        this.context = context;
+        this.shelf = shelf;
+    }
+
+    /**
+     * Reports what no call of the store returns or throws.
+     *
+     * @param onDamage told of damage that a merge, a restore beside the state or {@link SnapshotStore#isWhole} has found.
+     * @param onError  told of failed merges, removals and renames; at once of the last one so far.
+     */
+    public void reportTo(final Consumer<SnapshotFinding> onDamage, final Consumer<String> onError) {
+        shelf.reportTo(onDamage, onError);
+    }
+
+    /**
+     * Reads a page again that a page cache could not read.
+     *
+     * @param finding of {@link SnapshotStore#takeDamage}.
+     * @return false if the page is intact, so that the error has passed; true if it is damaged or its snapshot is no longer in use.
+     * @throws StorageException if the page cannot be read now, for a reason that may pass.
+     */
+    public boolean isConfirmed(final SnapshotFinding finding) {
+        final SnapshotManifest manifest = shelf.catalog.get(finding.snapshot());
+        if (manifest == null) {
+            return true;
+        }
+        final Findings findings = new Findings(manifest.name());
+        try (ChainElement element = ChainElement.open(context.storageIo(), context.dir().resolve(manifest.name()), manifest.layout(), findings)) {
+            if (element != null) {
+                PageCheck.checkPage(element, finding.page());
+            }
+        }
+        return !findings.isEmpty();
+    }
+
+    /**
+     * Takes back the snapshots that were set aside before this store was opened, if every byte of them verifies now. Call it before the first
+     * snapshot is written, and restore again if it returns any. One that cannot be read or renamed now stays where it is.
+     *
+     * <p>Crash: a base is renamed durably before its increments, so each step leaves intact chains, and the next call does the rest.
+     *
+     * @param fits whether a snapshot belongs to the owner's history. The owner has gone on without it, so it may not.
+     * @return their names, oldest first.
+     */
+    public List<String> takeBack(final Predicate<SnapshotManifest> fits) {
+        final List<String> taken = new ArrayList<>();
+        for (final String aside : shelf.damagedAtOpen) {
+            final String name = aside.substring(0, aside.length() - SnapshotNames.DAMAGED.length());
+            try {
+                final SnapshotManifest manifest = shelf.directory.isInUse(name) ? null : verified(name, context.dir().resolve(aside), fits);
+                if (manifest != null) {
+                    shelf.directory.takeBack(name);
+                    shelf.damaged.remove(aside);
+                    shelf.add(manifest);
+                    taken.add(name);
+                }
+            } catch (final StorageException | SnapshotException e) {
+                shelf.error("the snapshot " + aside + " could not be checked, and stays set aside until the next start: " + e.getMessage());
+            }
+        }
+        shelf.damagedAtOpen.clear();
+        return taken;
+    }
+
+    private SnapshotManifest verified(final String name, final Path dir, final Predicate<SnapshotManifest> fits) {
+        final Findings findings = new Findings(name);
+        final SnapshotManifest manifest = SnapshotVerifier.readManifest(context.storageIo(), dir, findings);
+        if (manifest == null || shelf.catalog.chain(manifest) == null || !fits.test(manifest) ||
+            !context.anyCluster() && manifest.clusterId() != context.clusterId() || !manifest.machineName().equals(context.machineName())) {
+            return null;
+        }
+        new SnapshotVerifier(context.storageIo()).checkFiles(context.dir(), dir, manifest, findings);
+        return findings.isEmpty() ? manifest : null;
+    }
+
+    /**
+     * Snapshots that were found damaged since the store was opened, with those built on them. Any thread.
+     *
+     * @return a count.
+     */
+    public long damagedCount() {
+        return shelf.damagedCount();
+    }
+
+    /**
+     * Merges that have failed since the store was opened. Any thread.
+     *
+     * @return a count.
+     */
+    public long failedMergeCount() {
+        return shelf.failedMergeCount();
+    }
+
+    /**
+     * Removals of snapshots and of their files that have failed since the store was opened. Any thread.
+     *
+     * @return a count.
+     */
+    public long failedRemovalCount() {
+        return shelf.failedRemovalCount();
+    }
+}
