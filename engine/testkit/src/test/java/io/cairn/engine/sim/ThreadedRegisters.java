@@ -20,6 +20,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -68,9 +69,16 @@ public final class ThreadedRegisters {
      * @return the first verdict that is not "linearizable", or null.
      */
     public static String run(final Path directory, final String mode, final boolean changesShape, final int rounds) throws Exception {
+        return run(directory, mode, changesShape, rounds, Map.of());
+    }
+
+    /** The same with settings that override those of the test. */
+    public static String run(
+        final Path directory, final String mode, final boolean changesShape, final int rounds, final Map<String, String> settings) throws Exception {
         final EngineContext context = new EngineContext().dataDirectory(directory).profile("small").set("threading.mode", mode)
             .set("durability", "os").set("snapshot.trigger.entries", changesShape ? "200" : "0").set("snapshot.trigger.bytes", "0")
             .set("snapshot.trigger.ratio", "0").set("snapshot.rate", "0");
+        settings.forEach(context::set);
         final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
         try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
             final ThreadedRegisters registers = new ThreadedRegisters(engine, store, changesShape);
