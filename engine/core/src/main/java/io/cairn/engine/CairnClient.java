@@ -91,7 +91,7 @@ public final class CairnClient implements AutoCloseable {
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {
-            AgentRunner.startOnThread(runner, CairnClient::newThread);
+            AgentRunner.startOnThread(runner, this::newThread);
         }
         LifeEvents.logFallbacks();
     }
@@ -105,10 +105,20 @@ public final class CairnClient implements AutoCloseable {
         }
     }
 
-    private static Thread newThread(final Runnable task) {
-        final Thread thread = new Thread(task, "cairn-client");
+    private Thread newThread(final Runnable task) {
+        final Thread thread = new Thread(() -> run(task), "cairn-client");
         thread.setDaemon(true);
         return thread;
+    }
+
+    /** An {@link Error} ends the runner without closing its agent, and every call in flight would wait forever. */
+    private void run(final Runnable task) {
+        try {
+            task.run();
+        } catch (final Error ex) {
+            agent.onClose();
+            throw ex;
+        }
     }
 
     private void onError(final Throwable error) {
