@@ -1,0 +1,71 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.Transaction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+import static io.cairn.engine.StoreRig.bytes;
+import static io.cairn.engine.StoreRig.number;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+/** Which tables and other transactions a body may use. */
+@Timeout(120)
+final class TransactionScopeTest {
+    private static final byte[] KEY = bytes("key");
+
+    @TempDir
+    private Path dir;
+
+    private static int increment(final Transaction tx) {
+        tx.put(KEY, bytes(number(tx.get(KEY)) + 1));
+        return number(tx.get(KEY));
+    }
+
+    @Test
+    void shouldRefuseATransactionInsideAnotherButNotInACallback() {
+        try (StoreRig rig = StoreRig.embedded(dir, "invoker"); KeyValueStore store = rig.store(); KeyValueStore second = rig.store()) {
+            for (final KeyValueStore inner : List.of(store, second)) {
+                assertThrows(IllegalStateException.class,
+                    () -> store.transaction(tx -> increment(tx) + inner.transaction(TransactionScopeTest::increment)));
+            }
+            assertEquals(0, store.count());
+
+            final CompletableFuture<Integer> callback = store.putAsync(KEY, bytes(1)).thenApply(index -> second.transaction(tx -> 7));
+            assertEquals(2, store.transaction(TransactionScopeTest::increment));
+            assertEquals(7, store.await(callback));
+        }
+    }
+
+    @Test
+    void shouldRefuseATableOfAnotherEngine() {
+        try (StoreRig rig = StoreRig.embedded(dir.resolve("a"), "auto"); KeyValueStore store = rig.store(); KeyValueStore second = rig.store();
+            StoreRig other = StoreRig.embedded(dir.resolve("b"), "auto"); KeyValueStore foreign = other.store()) {
+            final KeyValueTable own = second.createTable("t");
+            for (final KeyValueTable table : List.of(foreign, foreign.createTable("t"))) {
+                assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> increment(tx.table(own)) + increment(tx.table(table))));
+            }
+            assertEquals(2, (int)store.transaction(tx -> increment(tx.table(own)) + increment(tx.table(second))));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldAcceptATableOfTheSameClusterOnly() {
+        try (StoreRig rig = StoreRig.remote(dir.resolve("a"), 1); KeyValueStore store = rig.store();
+            KeyValueStore ofMember = rig.engine.keyValueStore();
+            StoreRig other = StoreRig.remote(dir.resolve("b"), 1); KeyValueStore foreign = other.store()) {
+            final KeyValueTable table = ofMember.createTable("t");
+            assertEquals(1, (int)store.transaction(tx -> increment(tx.table(table))));
+            assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> increment(tx.table(foreign))));
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.Members;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.embedded.KeyQueues.Key;
+import io.cairn.engine.embedded.KeyQueues.Turn;
+import io.cairn.engine.embedded.KeyQueues.Use;
+import io.cairn.fsm.ApplyStatus;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+@Timeout(60)
+final class KeyQueuesTest {
+    private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
+
+    private static Map<Key, Use> keys(final String letters, final Use use) {
+        return letters.chars().boxed().collect(Collectors.toMap(letter -> new Key(0, new byte[] {letter.byteValue()}, null), letter -> use));
+    }
+
+    private static Map<Key, Use> reads(final String letters) {
+        return keys(letters, Use.READ);
+    }
+
+    @Test
+    void shouldServeTheOldestFirstWhenKeysOverlap() throws InterruptedException {
+        final KeyQueues queues = new KeyQueues(HOUR_NS, HOUR_NS);
+        final Turn holder = queues.newTurn();
+        assertTrue(holder.tryAcquire(reads("a")));
+        final List<String> served = new CopyOnWriteArrayList<>();
+        final List<Thread> threads = new ArrayList<>();
+        final List<String> arrivals = List.of("ab", "bc", "c", "cba", "a");
+        for (final String letters : arrivals) {
+            final Thread thread = new Thread(() -> {
+                try (Turn turn = queues.newTurn()) {
+                    turn.acquire(reads(letters));
+                    served.add(letters);
+                }
+            });
+            thread.start();
+            threads.add(thread);
+            Members.await(() -> thread.getState() == Thread.State.TIMED_WAITING);
+        }
+        assertTrue(queues.newTurn().tryAcquire(reads("d")));
+        holder.close();
+        for (final Thread thread : threads) {
+            thread.join();
+        }
+        assertEquals(arrivals, served);
+        assertTrue(queues.newTurn().tryAcquire(reads("abc")));
+    }
+
+    @Test
+    void shouldQueueBlindWritesOnlyBehindAReader() {
+        final KeyQueues queues = new KeyQueues(HOUR_NS, HOUR_NS);
+        assertTrue(queues.newTurn().tryAcquire(keys("a", Use.BLIND_WRITE)));
+        assertTrue(queues.newTurn().tryAcquire(keys("a", Use.BLIND_WRITE)));
+        assertTrue(queues.newTurn().tryAcquire(reads("a")));
+        assertFalse(queues.newTurn().tryAcquire(keys("a", Use.BLIND_WRITE)));
+    }
+
+    @Test
+    void shouldPassAHolderWhoseLeaseHasRunOut() {
+        final KeyQueues queues = new KeyQueues(1_000_000, HOUR_NS);
+        final Turn slow = queues.newTurn();
+        slow.acquire(reads("ab"));
+        queues.newTurn().acquire(reads("a"));
+        assertTrue(slow.tryAcquire(reads("ab")), "it may still try to commit");
+        slow.close();
+        assertFalse(queues.newTurn().tryAcquire(reads("a")));
+        assertTrue(queues.newTurn().tryAcquire(reads("b")));
+    }
+
+    @Test
+    void shouldLeaveTheQueueWhenTheWaitIsTooLongOrInterrupted() {
+        final KeyQueues brief = new KeyQueues(HOUR_NS, 1_000_000);
+        assertEquals(ApplyStatus.NOT_MATCHED, failedWait(brief));
+        Thread.currentThread().interrupt();
+        assertEquals(ReplyStatus.UNKNOWN, failedWait(new KeyQueues(HOUR_NS, HOUR_NS)));
+        assertTrue(Thread.interrupted());
+    }
+
+    private static int failedWait(final KeyQueues queues) {
+        assertTrue(queues.newTurn().tryAcquire(reads("a")));
+        final int status;
+        try (Turn turn = queues.newTurn()) {
+            status = assertThrows(KeyValueException.class, () -> turn.acquire(reads("ab"))).status();
+        }
+        assertTrue(queues.newTurn().tryAcquire(reads("b")));
+        return status;
+    }
+}
