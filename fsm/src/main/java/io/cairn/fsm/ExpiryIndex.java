@@ -18,17 +18,19 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   value | i32 tableId, little-endian | key bytes ... |
  * </pre>
  * The id is that of the command that set the expiry: entry index × 4,096 + position in its batch; so a row always belongs to one value. A row whose
- * value was removed in bulk (delete-range, a dropped table) stays until it is due and then changes nothing.
+ * value was removed in bulk (delete-range, a dropped table) changes nothing when it is due, unless the {@link ExpirySweep} removes it first.
  * <p>
  * {@link #evict} takes a bounded number of rows per entry. Owner: the Applier.
  */
 final class ExpiryIndex {
+    static final int ROW_KEY_LENGTH = Long.BYTES + Long.BYTES;
+
     private static final int POSITION_BITS = 12;
     private static final int DUE_ROWS_PER_COUNT_MAX = 1 << 16;
-    private static final int ROW_KEY_LENGTH = Long.BYTES + Long.BYTES;
 
     private final BTree rows;
     private final BTreeCursor cursor;
+    private final ExpirySweep sweep;
     private final ValueView view = new ValueView();
     private final UnsafeBuffer rowKey = new UnsafeBuffer(new byte[ROW_KEY_LENGTH]);
     private final UnsafeBuffer row = new UnsafeBuffer(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
@@ -40,15 +42,20 @@ final class ExpiryIndex {
         final BTree existing = tables.table(KeyValueStateMachine.EXPIRIES_TABLE_NAME);
         rows = existing == null ? tables.create(KeyValueStateMachine.EXPIRIES_TABLE_NAME) : existing;
         cursor = rows.cursor();
+        sweep = new ExpirySweep(rows);
         nextMs = firstMs();
     }
 
+    ExpirySweep sweep() {
+        return sweep;
+    }
+
     boolean isEmpty() {
-        return rows.size() == 0;
+        return size() == 0;
     }
 
     long size() {
-        return rows.size();
+        return sweep.rowCount();
     }
 
     /** @return no row is due before this. */
@@ -123,6 +130,7 @@ final class ExpiryIndex {
     }
 
     void add(final long expiryMs, final long expiryId, final int tableId, final Bytes key) {
+        sweep.beforeAdd();
         wrapRowKey(expiryMs, expiryId);
         row.putInt(0, tableId, LITTLE_ENDIAN);
         row.putBytes(Integer.BYTES, key.buffer(), key.offset(), key.length());

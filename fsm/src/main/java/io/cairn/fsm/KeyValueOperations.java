@@ -14,7 +14,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class KeyValueOperations {
     private static final int SCRATCH_BYTES_MIN = 64 * 1024;
-    /** Rows of the expiry index that one delete-range removes at once; the others stay until they are due, so that its cost in pages is bounded. */
+    /** Rows of the expiry index that one delete-range removes at once, so that its cost in pages is bounded. The sweep takes the others. */
     private static final int EXPIRIES_PER_RANGE_MAX = 128;
     /** Keys at the beginning of a range whose rows are removed at once. Feature level 0 looks at all keys, and replicas must agree on the rows. */
     private static final int KEYS_SEARCHED_FOR_EXPIRIES = 4_096;
@@ -153,7 +153,9 @@ final class KeyValueOperations {
             return removeFirst(tree, cursor, from, to, limit);
         }
         final long searchedMax = PageFormat.version(arena) == 1 ? Long.MAX_VALUE : KEYS_SEARCHED_FOR_EXPIRIES;
+        final long sizeBefore = tree.size();
         long visited = 0;
+        long searched = 0;
         long removed = 0;
         int forgotten = 0;
         boolean isCounted = false;
@@ -169,7 +171,9 @@ final class KeyValueOperations {
                 if (expired == 0 || expired > 0 && limit >= tree.size()) {
                     final long expiredBefore = visited - removed;
                     final long total = expiredBefore + Math.min(limit, Long.MAX_VALUE - expiredBefore);
-                    return removeFirst(tree, cursor, from, to, total) - expiredBefore - expired;
+                    final long removedInAll = removeFirst(tree, cursor, from, to, total);
+                    expiries.sweep().suspect(sizeBefore - tree.size() - searched);
+                    return removedInAll - expiredBefore - expired;
                 }
             }
             cursor.value(view);
@@ -179,6 +183,7 @@ final class KeyValueOperations {
                 removeHasMore = true;
             } else {
                 visited++;
+                searched += isSearching ? 1 : 0;
                 removed += isLive ? 1 : 0;
                 if (isSearching && view.head().getByte(0) == StoredValue.EXPIRING) {
                     expiries.remove(StoredValue.expiryMs(view.head(), 0), StoredValue.expiryId(view.head(), 0));
@@ -188,6 +193,7 @@ final class KeyValueOperations {
             }
         }
         removeRange(tree, from, removeHasMore ? stopKey : to, Long.MAX_VALUE);
+        expiries.sweep().suspect(sizeBefore - tree.size() - searched);
         return removed;
     }
 

@@ -57,9 +57,7 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void apply(final LogEntry entry, final Reply reply) {
-        if (expiries.isDue(entry.timestampMs())) {
-            expiries.evict(entry, tables);
-        }
+        expire(entry);
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
         if (expectedCount > 0) {
             expectedCount--;
@@ -154,6 +152,12 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void tick(final LogEntry entry) {
+        expire(entry);
+        expiries.sweep().tick(tables);
+    }
+
+    private void expire(final LogEntry entry) {
+        expiries.sweep().onEntry(entry);
         if (expiries.isDue(entry.timestampMs())) {
             expiries.evict(entry, tables);
         }
@@ -172,13 +176,14 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public long nextTimerMs() {
-        return expiries.nextMs();
+        return expiries.sweep().isDue() ? 0 : expiries.nextMs();
     }
 
     @Override
     public int ticksDue(final long logTimeMs, final int limit) {
         final int perEntry = Limits.EXPIRIES_PER_ENTRY_MAX;
-        return (expiries.countDue(logTimeMs, limit * perEntry) + perEntry - 1) / perEntry;
+        final long rows = expiries.sweep().isDue() ? Math.min(expiries.size(), limit * perEntry) : expiries.countDue(logTimeMs, limit * perEntry);
+        return (int)((rows + perEntry - 1) / perEntry);
     }
 
     @Override
@@ -359,6 +364,7 @@ public final class KeyValueStateMachine implements StateMachine {
         } else if (existing < 0) {
             reply.only(ApplyStatus.NOT_FOUND);
         } else {
+            expiries.sweep().suspect(tables.tree(existing).size());
             tables.drop(name);
             entry.details().addTable(existing);
         }
