@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
  */
 public final class EngineContext {
     /** Name of the state machine that is built in. */
-    static final String KEY_VALUE = "key-value";
+    static final String KEY_VALUE = NodeSettings.KEY_VALUE_NAME;
 
     /**
      * What the logs and snapshots of all members are formatted with: a directory is formatted before its cluster is known, and snapshots go from

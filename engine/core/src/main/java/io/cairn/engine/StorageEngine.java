@@ -43,7 +43,6 @@ import io.cairn.engine.rpc.server.VersionService;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
-import io.cairn.fsm.StateDigest;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
@@ -148,7 +147,7 @@ public final class StorageEngine implements AutoCloseable {
             pipeline.control(),
             pipeline::takeSnapshot,
             new CompactionService(pipeline::compact, pipeline::compactionStatus),
-            new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, pipeline::isLeader),
+            new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, storage::digest, pipeline::isLeader),
             new ChangeService(storage.log()::newCursor, pipeline.positions(), EngineContext.KEY_VALUE.equals(storage.machineName()),
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
             new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
@@ -423,7 +422,7 @@ public final class StorageEngine implements AutoCloseable {
      */
     public Digest digest(final boolean includeSystem) {
         try (ReadView view = readView()) {
-            return new Digest(view.index(), StateDigest.of(view, includeSystem));
+            return new Digest(view.index(), storage.digest(view, includeSystem));
         }
     }
 

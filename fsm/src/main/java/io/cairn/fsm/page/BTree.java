@@ -95,6 +95,9 @@ public final class BTree {
         final int valueLength) {
         key.load(keyBuffer, keyOffset, keyLength);
         checkValue(valueBuffer, valueOffset, valueLength);
+        if (isObserved()) {
+            catalog.listener.onPut(catalog.name(tableId), keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
+        }
         pending.wrap(valueBuffer, valueOffset, valueLength);
         final int guard = arena.enter();
         try {
@@ -156,6 +159,9 @@ public final class BTree {
             pending.wrap(valueBuffer, valueOffset, valueLength);
             Outlined.call(REINSERT, this, ~index);
             changed(size + 1);
+            if (isObserved()) {
+                catalog.listener.onPut(catalog.name(tableId), keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
+            }
         } finally {
             pending.release();
             arena.exit(guard);
@@ -216,6 +222,7 @@ public final class BTree {
                 return false;
             }
             removeSlots(index, 1);
+            onRemoved(keyBuffer, keyOffset, keyLength, 1);
             return true;
         } finally {
             arena.exit(guard);
@@ -258,6 +265,7 @@ public final class BTree {
                 }
                 removed += count;
             }
+            onRemoved(from, fromOffset, fromLength, removed);
             return removed;
         } finally {
             arena.exit(guard);
@@ -292,9 +300,20 @@ public final class BTree {
     /** Remove every entry. The pages are given back little by little as others are allocated. */
     public void clear() {
         if (root.pageId != NULL_PAGE) {
+            onRemoved(null, 0, 0, size);
             arena.drop(root.pageId);
             root.pageId = NULL_PAGE;
             changed(0);
+        }
+    }
+
+    private boolean isObserved() {
+        return catalog != null && catalog.listener != null;
+    }
+
+    private void onRemoved(final DirectBuffer from, final int offset, final int length, final long rows) {
+        if (rows > 0 && isObserved()) {
+            catalog.listener.onRemove(catalog.name(tableId), from, offset, length, rows);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.trace.WriteListener;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;
@@ -18,6 +19,9 @@ final class Catalog {
     static final int ROOT_OFFSET = 0;
     static final int NEXT_ID_OFFSET = 4;
     static final int NAME_OFFSET = 8;
+
+    /** Sees the writes to all tables; null for none. */
+    WriteListener listener;
 
     private final PageArena arena;
     private final BTree tree;

@@ -1,5 +1,7 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.trace.WriteListener;
+
 /**
  * A paged state: named trees in one arena, that freeze together. Owner: the writer thread (the Applier), but for the methods that say
  * any thread. Errors: {@link PageStateException} when the arena is exhausted in the middle of a change; {@link #pagesFor} and
@@ -58,6 +60,15 @@ public final class Tables {
         }
         arena.completeRestore(live, root);
         return new Tables(arena, root.catalogRoot());
+    }
+
+    /**
+     * For the engine, which compares what replicas write. Not part of the API.
+     *
+     * @param listener sees every later change to a row of any table; null for none.
+     */
+    public void listen(final WriteListener listener) {
+        catalog.listener = listener;
     }
 
     /** @return the arena. */

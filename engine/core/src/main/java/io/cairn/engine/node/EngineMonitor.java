@@ -30,6 +30,7 @@ import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.Fallbacks;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.errors.ErrorLogReader;
 import org.agrona.concurrent.status.AtomicCounter;
@@ -156,8 +157,12 @@ public final class EngineMonitor implements AutoCloseable {
 
     private void sample() {
         while (running) {
-            sampleOnce();
-            lookForEvents();
+            try {
+                sampleOnce();
+                lookForEvents();
+            } catch (final OutOfMemoryError ex) {
+                // The next sample tries again.
+            }
             LockSupport.parkNanos(SAMPLE_INTERVAL_NS);
         }
     }
@@ -205,10 +210,11 @@ public final class EngineMonitor implements AutoCloseable {
         sampleAmplification();
         sampleFallbacks();
         if (failure.isFailed() && !failureRecorded) {
-            failureRecorded = true;
+            set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
             counters.onError(failure.cause());
             new LifeEvents(events).onFailed(failure.cause());
-            set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
+            // Last, so that a full heap does not swallow the failure.
+            failureRecorded = true;
         } else if (!failureRecorded) {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_RUNNING);
         }
@@ -302,6 +308,8 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.APPLY_TIME_MAX, counts.applyTimeMaxNs.get());
         set(EngineCounter.STATE_LIVE, counts.livePages.get() * pageSize);
         set(EngineCounter.STATE_ALLOCATED, counts.allocatedPages.get() * pageSize);
+        set(EngineCounter.DIVERGENCES, counts.divergences.get());
+        set(EngineCounter.MACHINE_VERSION, pipeline.positions().machineVersion.get());
         set(EngineCounter.SESSIONS, counts.sessions.get());
         set(EngineCounter.REMOTE_CLIENTS, counts.remoteClients.get());
         set(EngineCounter.CLIENT_MESSAGES_DROPPED, counts.clientMessagesDropped.get());
@@ -347,21 +355,25 @@ public final class EngineMonitor implements AutoCloseable {
     @Override
     public void close() {
         running = false;
+        try {
+            stopSampler();
+        } finally {
+            CloseHelper.closeAll(prometheus, this::closeCounters);
+        }
+    }
+
+    private void stopSampler() {
         if (sampler != null) {
             LockSupport.unpark(sampler);
             ThreadEnd.await(sampler);
+            // A thread that has ended still refers to its context class loader. Also, a second close must not write to the unmapped counters.
+            sampler = null;
             sampleOnce();
             errorWatch.tick(System.nanoTime());
             if (!failureRecorded) {
                 set(EngineCounter.NODE_STATE, EngineCounter.STATE_CLOSED);
             }
-            // A thread that has ended still refers to its context class loader. Also, a second close must not write to the unmapped counters.
-            sampler = null;
         }
-        if (prometheus != null) {
-            prometheus.close();
-        }
-        closeCounters();
     }
 
     private synchronized void closeCounters() {

@@ -173,6 +173,10 @@ public enum EngineCounter {
     CACHE_MISSES(1164, Kind.COUNTER, Unit.NONE, "Pages that an operation had to read from a snapshot file."),
     /** {@link #CACHE_HITS} relative to hits and misses. */
     CACHE_HIT_PERCENT(1165, Kind.GAUGE, Unit.NONE, "Cache hit ratio in percent, since the start."),
+    /** Each is also an error with the range of entries. */
+    DIVERGENCES(1009, Kind.COUNTER, Unit.NONE, "Times that this member saw the custom state machines of members give different results."),
+    /** Version of the state machine. */
+    MACHINE_VERSION(1015, Kind.GAUGE, Unit.NONE, "Version of the state machine's rules that is in force."),
     /** Native features that this process does without. */
     FALLBACKS(1101, Kind.GAUGE, Unit.NONE, "Native or memory features that are unavailable; the events name each."),
     /** Id of the cluster, 0 for none. Prometheus gets it as a label, because its values are too imprecise for 64 bits. */

@@ -1,5 +1,7 @@
 package io.cairn.engine.cluster.membership;
 
+import io.cairn.engine.divergence.RangeHash;
+import io.cairn.engine.divergence.RangeHashes;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -9,13 +11,15 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * The part of a {@link Hello} that describes the sender's state machine. It follows the endpoint, where releases below feature level 2 ignore it:
  *
  * <pre>
- *   version i32 | name length u8 | name (ASCII)
+ *   version i32 | name length u8 | name (ASCII) | count u8 | count x RangeHash
  * </pre>
  *
  * Reused, never kept. Owner: one thread.
  */
 public final class MachineReport {
     private static final int NAME_LENGTH_MAX = 64;
+    /** Introductions are sent four times as often as marks are logged, so a few can be lost. */
+    private static final int HASHES_MAX = 3;
     private static final int NAME_LENGTH_OFFSET = Integer.BYTES;
     private static final int NAME_OFFSET = NAME_LENGTH_OFFSET + 1;
 
@@ -23,11 +27,14 @@ public final class MachineReport {
     public String name = "";
     /** The newest version that the sender's code implements. */
     public int version;
+    /** The sender's newest hashes; none for the key-value machine. */
+    public final RangeHashes hashes = new RangeHashes(HASHES_MAX);
 
     /** Makes this a copy of another. */
     public void set(final MachineReport other) {
         name = other.name;
         version = other.version;
+        hashes.set(other.hashes);
     }
 
     /** @return the number of bytes written; 0 without a name. */
@@ -37,7 +44,13 @@ public final class MachineReport {
         }
         buffer.putInt(offset, version, LITTLE_ENDIAN);
         buffer.putByte(offset + NAME_LENGTH_OFFSET, (byte)name.length());
-        return NAME_OFFSET + buffer.putStringWithoutLengthAscii(offset + NAME_OFFSET, name);
+        int length = NAME_OFFSET + buffer.putStringWithoutLengthAscii(offset + NAME_OFFSET, name);
+        buffer.putByte(offset + length++, (byte)hashes.size());
+        for (int position = 0; position < hashes.size(); position++) {
+            hashes.get(position).encode(buffer, offset + length);
+            length += RangeHash.LENGTH;
+        }
+        return length;
     }
 
     /**
@@ -46,14 +59,20 @@ public final class MachineReport {
      * @param length of the rest of the message.
      */
     public void decode(final DirectBuffer buffer, final int offset, final int length) {
+        hashes.clear();
         final int nameLength = length < NAME_OFFSET ? 0 : buffer.getByte(offset + NAME_LENGTH_OFFSET);
-        if (nameLength <= 0 || nameLength > NAME_LENGTH_MAX || length < NAME_OFFSET + nameLength ||
+        if (nameLength <= 0 || nameLength > NAME_LENGTH_MAX || length <= NAME_OFFSET + nameLength ||
             !readName(buffer, offset + NAME_OFFSET, nameLength)) {
             name = "";
             version = 0;
             return;
         }
         version = Math.max(0, buffer.getInt(offset, LITTLE_ENDIAN));
+        final int countAt = NAME_OFFSET + nameLength;
+        final int count = Math.min(buffer.getByte(offset + countAt), (length - countAt - 1) / RangeHash.LENGTH);
+        for (int position = 0; position < count; position++) {
+            hashes.add().decode(buffer, offset + countAt + 1 + position * RangeHash.LENGTH);
+        }
     }
 
     /** @return false if the name is not printable. */

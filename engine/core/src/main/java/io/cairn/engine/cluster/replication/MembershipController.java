@@ -103,6 +103,7 @@ final class MembershipController {
         if (time - nextNs >= 0) {
             nextNs = time + (bootstrap == null ? INTERVAL_NS : SEARCHING_INTERVAL_NS);
             introducing = transport.reachable();
+            machines.describe(own.machine, nowNs);
             work += readmit();
             if (isClusterUnknown()) {
                 lookForCluster();
@@ -152,7 +153,6 @@ final class MembershipController {
 
     private int introduce() {
         int work = 0;
-        machines.describe(own.machine);
         own.standing = bootstrap == null ? Hello.MEMBER : bootstrap.standing();
         own.clusterId = bootstrap == null ? configurations.current().clusterId() : configurations.belongsTo();
         for (long rest = introducing; rest != 0; rest &= rest - 1) {

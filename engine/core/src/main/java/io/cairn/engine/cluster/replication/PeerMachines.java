@@ -2,6 +2,7 @@ package io.cairn.engine.cluster.replication;
 
 import io.cairn.engine.cluster.membership.Hello;
 import io.cairn.engine.cluster.membership.MachineReport;
+import io.cairn.engine.divergence.HashVote;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.raft.Membership;
 
@@ -17,10 +18,12 @@ public final class PeerMachines {
     private static final long PRESENT_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final int selfId;
-    private final boolean isIntroduced;
+    private final long incarnation;
     private final String name;
     private final int version;
     private final PipelinePositions positions;
+    private final Configurations configurations;
+    private final HashVote vote = new HashVote();
     private final String[] names = new String[Membership.MEMBERS_MAX];
     private final int[] versions = new int[Membership.MEMBERS_MAX];
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
@@ -29,16 +32,30 @@ public final class PeerMachines {
     PeerMachines(final MemberCore member, final PipelinePositions positions) {
         this.positions = positions;
         selfId = member.settings.selfId();
-        isIntroduced = member.settings.incarnation() != 0;
+        incarnation = member.settings.incarnation();
+        configurations = member.configurations;
         name = member.storage.machineName();
         version = member.storage.state().machine().version();
         Arrays.fill(names, "");
     }
 
     /** Fills in what this member tells the others. */
-    void describe(final MachineReport report) {
+    void describe(final MachineReport report, final long nowNs) {
         report.name = name;
         report.version = version;
+        positions.hashes.copyTo(report.hashes);
+        count(selfId, incarnation, report, nowNs);
+    }
+
+    private void count(final int id, final long itsIncarnation, final MachineReport report, final long nowNs) {
+        if (report.hashes.size() > 0) {
+            vote.onReport(id, itsIncarnation, report.hashes, configurations.current().membership(), nowNs);
+        }
+    }
+
+    /** @return the count of the members' hashes. */
+    public HashVote vote() {
+        return vote;
     }
 
     void onIntroduction(final Hello hello, final long nowNs) {
@@ -47,6 +64,9 @@ public final class PeerMachines {
         versions[id] = hello.machine.version;
         heardNs[id] = nowNs;
         foreign = names[id].isEmpty() || names[id].equals(name) ? foreign & ~(1L << id) : foreign | 1L << id;
+        if (!isForeign(id) && id != selfId && hello.clusterId == configurations.current().clusterId()) {
+            count(id, hello.incarnation, hello.machine, nowNs);
+        }
     }
 
     /** @return true if the member last introduced itself with another machine. */
@@ -71,7 +91,7 @@ public final class PeerMachines {
                 " is in force: start it with the newer code";
     }
 
-    /** @return the first {@link #obstacle} of any member that is heard; empty if there is none. */
+    /** @return the first {@link #obstacle} of any member that is heard, or a divergence; empty if there is neither. */
     String notice(final long nowNs) {
         for (int id = 0; id < names.length; id++) {
             final String obstacle = obstacle(id, nowNs);
@@ -79,7 +99,7 @@ public final class PeerMachines {
                 return obstacle;
             }
         }
-        return "";
+        return vote.notice(configurations.current().membership().members());
     }
 
     /**
@@ -89,7 +109,7 @@ public final class PeerMachines {
     public int commonVersion(final long members, final long nowNs) {
         int common = version;
         // Members that do not introduce themselves share one process, and so one program.
-        for (long rest = isIntroduced ? members & ~(1L << selfId) : 0; rest != 0 && common > 0; rest &= rest - 1) {
+        for (long rest = incarnation == 0 ? 0 : members & ~(1L << selfId); rest != 0 && common > 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             common = Math.min(common, !isForeign(id) && nowNs - heardNs[id] <= PRESENT_NS ? versions[id] : 0);
         }

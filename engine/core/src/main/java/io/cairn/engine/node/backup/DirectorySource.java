@@ -3,6 +3,7 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.storage.BootstrapFile;
 import io.cairn.engine.node.storage.ClockFile;
+import io.cairn.engine.node.storage.DivergedMarker;
 import io.cairn.engine.node.storage.History;
 import io.cairn.engine.node.storage.LogPlace;
 import io.cairn.engine.node.storage.MachineIdentity;
@@ -25,6 +26,7 @@ public final class DirectorySource implements AutoCloseable {
     /** @throws EngineException if a restore into the directory has not finished. */
     public DirectorySource(final StorageIo io, final Path dir) {
         RestoreMarker.check(io, dir);
+        new DivergedMarker(io, dir).check();
         this.io = io;
         this.dir = dir;
         logDirectory = LogPlace.find(io, dir);

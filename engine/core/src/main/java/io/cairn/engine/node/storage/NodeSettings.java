@@ -51,6 +51,13 @@ public record NodeSettings(
 
     /** The key-value machine, which any thread may run. */
     public static final Supplier<StateMachine> KEY_VALUE_MACHINE = KeyValueStateMachine::new;
+    /** The name of the built-in machine. */
+    public static final String KEY_VALUE_NAME = "key-value";
+
+    /** @return true if the state is in the key-value machine's form. */
+    public boolean isKeyValue() {
+        return KEY_VALUE_NAME.equals(stateMachineName);
+    }
 
     /** The simulator passes its hooks with its clock, so that the public context needs no setting for them. */
     public SimulationHooks hooks() {

@@ -5,6 +5,8 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.ReadView;
+import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.LoadedSnapshot;
@@ -108,6 +110,7 @@ public final class NodeStorage implements AutoCloseable {
         final DirectoryLock lock = storageIo.lock(dir);
         open.push(lock);
         RestoreMarker.check(storageIo, dir);
+        new DivergedMarker(storageIo, dir).check();
         MachineIdentity.check(storageIo, dir, settings.stateMachineName());
         founding().refuseNewer();
         singleHistoryId = settings.member() ? 0 : History.read(storageIo, dir);
@@ -316,6 +319,15 @@ public final class NodeStorage implements AutoCloseable {
     /** The log continues the snapshot now, or the snapshot was not needed. Snapshotter. */
     public void installationDone() {
         InstallIntent.remove(storageIo, settings.dataDirectory());
+    }
+
+    /**
+     * @param view          of this node's state.
+     * @param includeSystem whether sessions count.
+     * @return its digest. Without sessions, the tables of a custom machine count byte by byte, as in a replay.
+     */
+    public long digest(final ReadView view, final boolean includeSystem) {
+        return includeSystem || settings.isKeyValue() ? StateDigest.of(view, includeSystem) : StateDigest.ofBytes(view);
     }
 
     /** @return name of the state machine. */

@@ -10,7 +10,6 @@ import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.DigestMailbox;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.InstallHandover;
 import io.cairn.engine.pipeline.link.PendingCommands;
@@ -30,7 +29,6 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.EpochHistory;
 import io.cairn.fsm.KeyValueStateMachine;
-import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.SessionTable;
@@ -102,6 +100,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private final QueryLookAhead queryLookAhead;
     private final ApplyTimer timer;
     private final EntryApplication application = new EntryApplication();
+    private final DivergenceCheck divergence;
     private final Reply reply = new Reply();
     private final UnsafeBuffer body;
 
@@ -117,7 +116,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     /** Null where the directory belonged to no cluster when the node started, and nothing that was applied says yet who the members are. */
     private byte[] configuration;
     private long lastViewNs;
-    private final DigestMailbox digests;
+    private final MarkedDigests digests;
     private final long replayedIndex;
     private final EngineStatistics statistics;
     private long nextTimerMs = PipelinePositions.NO_TIMER;
@@ -150,6 +149,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         isBlocked = storage.needsSnapshot();
         final NodeState state = storage.state();
         positions = path.positions();
+        divergence = new DivergenceCheck(settings, positions.hashes);
         throttle = new WriteThrottle(positions, settings.nanoClock());
         use(state);
         appliedTerm = state.term();
@@ -169,7 +169,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         installs = requests.install();
         rebuild = requests.rebuild();
         viewMailbox = requests.views();
-        digests = requests.digests();
+        digests = new MarkedDigests(requests.digests(), storage);
         syncerRequests = syncer;
         syncerWakeup = syncer.wakeup();
         counts = reports.counts();
@@ -315,6 +315,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         throttle.use(answered > 0 && state.manifest() == null ? null : storage.cache());
         views = state.views();
         application.use(machine, sessions, tables.arena());
+        divergence.use(state);
         publishRules();
         history.clear();
         if (tables.newest() != null) {
@@ -467,6 +468,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         reply.wrap(body, 0, body.capacity());
         sessions.expire(timestampMs);
         final int type = cursor.type();
+        divergence.beforeEntry(index);
         try {
             application.apply(
                 type, cursor.flags(), index, appliedTerm, timestampMs, cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength(), reply);
@@ -482,6 +484,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             // The machine may have caught the exception.
             throw new DamagedPageException("a page was found damaged while entry " + index + " was applied");
         }
+        divergence.afterEntry(cursor, reply);
         if (type == RecordDescriptor.CONFIGURATION) {
             keepConfiguration();
         }
@@ -634,7 +637,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
                 throw new EngineException("the state that was just frozen cannot be pinned");
             }
             to.current(applied >= answered);
-            to.capture(pin, machine.snapshot(), applied, appliedTerm, timestampMs, chain, appliedBytes, configuration);
+            to.capture(pin, digests.observe(machine.snapshot()), applied, appliedTerm, timestampMs, chain, appliedBytes, configuration);
         } catch (final RuntimeException ex) {
             pin.release();
             to.fail(ex);
@@ -655,10 +658,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     /** What a start replays was asked for by somebody who is gone. */
     private void takeDigest() {
         freeze();
-        final ReadView view = views.open();
-        if (view != null) {
-            digests.take(view);
-        }
+        digests.take(views, machine, applied);
     }
 
     private int serveView(final long ticket) {

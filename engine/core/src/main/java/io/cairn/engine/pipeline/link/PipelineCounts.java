@@ -59,6 +59,8 @@ public final class PipelineCounts {
     public final Position unrepairableEntry = new Position(0);
     /** Sequencer: records repaired from other members since the start. */
     public final Position repairedRecords = new Position(0);
+    /** Sequencer: disagreements between the state machines of members that this one has seen. */
+    public final Position divergences = new Position(0);
     /** Applier: entries applied since the start. */
     public final Position appliedEntries = new Position(0);
     /** Applier: queries answered. */

@@ -1,5 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.divergence.OwnHashes;
+
 /**
  * The monotone positions that link the agents, each with one writer. All are log indices unless said otherwise.
  */
@@ -43,6 +45,8 @@ public final class PipelinePositions {
     public final Position snapshotsFailing = new Position(0);
     /** Writer: Snapshotter. How long the last snapshot took. */
     public final Position snapshotDurationNs = new Position(0);
+    /** Writer: Applier. Hashes of what a custom machine did between marks. */
+    public final OwnHashes hashes = new OwnHashes();
     /** Writer: Applier. What it applied in vain. */
     public final Outcomes outcomes;
     /** Writer: Sequencer. 0 until this member serves; then the index that must be applied before it has caught up with its own log. */

@@ -90,6 +90,8 @@ public final class SequencerAgent implements Agent {
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
     private final RulesEntries rules;
+    /** Null where this member is the only one. */
+    private final DivergenceEntries divergence;
     private final RequestAdmission requests;
 
     private long taken;
@@ -151,6 +153,7 @@ public final class SequencerAgent implements Agent {
         }
         tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability);
         rules = new RulesEntries(member, replicator == null ? null : replicator.machines(), positions, tail);
+        divergence = replicator == null ? null : new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
         requests = new RequestAdmission(settings, member, path, tail, ticks, rules, queries, reports);
         lastLookNs = nanoClock.nanoTime() - LOOK_NS;
         publishPeers();
@@ -312,7 +315,7 @@ public final class SequencerAgent implements Agent {
         } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex())) {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
-        return work + rules.appendDue(lastLookNs);
+        return work + rules.appendDue(lastLookNs) + (divergence == null ? 0 : divergence.onTime(lastLookNs));
     }
 
     private void publishPeers() {

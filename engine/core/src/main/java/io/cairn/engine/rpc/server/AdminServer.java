@@ -64,8 +64,8 @@ public record AdminServer(
                 answer.complete(AdminCodec.encode(new AdminReply(AdminReply.OK, status, 0, 0, status.notice(), properties.get())));
             case AdminRequest.MARK -> control.mark(index ->
                 reply(answer, index < 0 ? AdminReply.NOT_LEADER : AdminReply.OK, status, index, 0, index < 0 ? NOT_LEADER : ""));
-            case AdminRequest.DIGEST -> control.digests().ask(
-                request.index(), value -> reply(answer, AdminReply.OK, status, request.index(), value, ""));
+            case AdminRequest.DIGEST -> control.digests().ask(request.index(), digest -> reply(
+                answer, digest.refusal().isEmpty() ? AdminReply.OK : AdminReply.REFUSED, status, digest.index(), digest.value(), digest.refusal()));
             case AdminRequest.CHANGE -> control.change(new PendingChange(
                 edits(request), request.force(), (text, code) -> reply(answer, code(code), status, 0, 0, text)));
             case AdminRequest.TRANSFER -> {

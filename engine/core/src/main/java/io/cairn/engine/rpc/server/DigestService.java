@@ -3,7 +3,6 @@ package io.cairn.engine.rpc.server;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.fsm.ReadView;
-import io.cairn.fsm.StateDigest;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -11,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongBiFunction;
 
 /**
  * Hashes the newest state for a remote client, one request at a time, on a thread of low priority. The request is one byte: whether system tables
@@ -20,11 +20,16 @@ public final class DigestService {
     static final int REQUEST_LENGTH = 1;
 
     private final Supplier<ReadView> views;
+    private final ToLongBiFunction<ReadView, Boolean> digests;
     private final BooleanSupplier isLeader;
     private final AtomicBoolean isBusy = new AtomicBoolean();
 
-    /** @param views of the newest state; null in invoker mode, where only the application's thread may wait for one. */
-    public DigestService(final Supplier<ReadView> views, final BooleanSupplier isLeader) {
+    /**
+     * @param views   of the newest state; null in invoker mode, where only the application's thread may wait for one.
+     * @param digests of a view, with or without system tables.
+     */
+    public DigestService(final Supplier<ReadView> views, final ToLongBiFunction<ReadView, Boolean> digests, final BooleanSupplier isLeader) {
+        this.digests = digests;
         this.views = views;
         this.isLeader = isLeader;
     }
@@ -34,17 +39,22 @@ public final class DigestService {
             answer.accept(new byte[0]);
             return;
         }
-        final Thread thread = new Thread(() -> answer.accept(digest(includeSystem)), "cairn-digest");
-        thread.setDaemon(true);
-        thread.setPriority(Thread.MIN_PRIORITY);
-        thread.start();
+        try {
+            final Thread thread = new Thread(() -> answer.accept(digest(includeSystem)), "cairn-digest");
+            thread.setDaemon(true);
+            thread.setPriority(Thread.MIN_PRIORITY);
+            thread.start();
+        } catch (final OutOfMemoryError noThread) {
+            isBusy.set(false);
+            answer.accept(new byte[0]);
+        }
     }
 
     private byte[] digest(final boolean includeSystem) {
         final boolean leads = isLeader.getAsBoolean();
         try (ReadView view = views.get()) {
             return ByteBuffer.allocate(AdminFrames.DIGEST_ANSWER_LENGTH).order(ByteOrder.LITTLE_ENDIAN)
-                .put((byte)(leads ? 1 : 0)).putLong(view.index()).putLong(StateDigest.of(view, includeSystem)).array();
+                .put((byte)(leads ? 1 : 0)).putLong(view.index()).putLong(digests.applyAsLong(view, includeSystem)).array();
         } catch (final EngineException ex) {
             // The engine is closing.
             return new byte[0];

@@ -1,0 +1,57 @@
+package io.cairn.engine.pipeline.applier;
+
+import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.pipeline.link.DigestMailbox;
+import io.cairn.fsm.MachineSnapshot;
+import io.cairn.fsm.ReadView;
+import io.cairn.fsm.ReadViews;
+import io.cairn.fsm.StateMachine;
+
+/**
+ * Starts the digest of the state at an entry that {@code cluster digest} has logged. A digest covers the tables, so a machine that keeps state
+ * outside them gets none: equal numbers would prove nothing. Owner: the Applier.
+ */
+final class MarkedDigests {
+    private final DigestMailbox mailbox;
+    private final NodeStorage storage;
+    private boolean hasSeenSnapshot;
+    private boolean isInTables;
+
+    MarkedDigests(final DigestMailbox mailbox, final NodeStorage storage) {
+        this.mailbox = mailbox;
+        this.storage = storage;
+    }
+
+    /** Notes where a machine keeps its state. @return the argument. */
+    MachineSnapshot observe(final MachineSnapshot snapshot) {
+        hasSeenSnapshot = true;
+        isInTables = snapshot.inTables();
+        return snapshot;
+    }
+
+    boolean takes() {
+        return mailbox.takes();
+    }
+
+    /** @param views frozen at the index. */
+    void take(final ReadViews views, final StateMachine machine, final long index) {
+        try {
+            // Only while no other snapshot of the machine can be open: it need not support two at once.
+            if (!hasSeenSnapshot) {
+                observe(machine.snapshot()).close();
+            }
+        } catch (final RuntimeException ex) {
+            mailbox.refuse(index, "the state machine cannot take a snapshot: " + ex);
+            return;
+        }
+        if (!isInTables) {
+            mailbox.refuse(index, "the state machine '" + storage.machineName() + "' keeps state outside Cairn's tables, which a running member " +
+                "cannot digest: compare stopped members or backups with 'cairn wal replay'");
+            return;
+        }
+        final ReadView view = views.open();
+        if (view != null) {
+            mailbox.take(view, pinned -> storage.digest(pinned, false));
+        }
+    }
+}

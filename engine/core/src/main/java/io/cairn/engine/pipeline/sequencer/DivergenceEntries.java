@@ -1,0 +1,93 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.cluster.replication.Configurations;
+import io.cairn.engine.cluster.replication.MemberCore;
+import io.cairn.engine.divergence.HashVote;
+import io.cairn.engine.divergence.OwnHashes;
+import io.cairn.engine.divergence.RangeHash;
+import io.cairn.engine.pipeline.link.AgentReports;
+import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.raft.RaftCore;
+import io.cairn.wal.layout.Crc32c;
+import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The Sequencer's part of the {@linkplain io.cairn.engine.divergence check for divergence}: every member reports disagreements, and the leader logs
+ * the marks and the hashes of the majority. An idle cluster logs neither. Owner: the Sequencer.
+ */
+final class DivergenceEntries {
+    private static final long MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
+    private final RaftCore core;
+    private final Configurations configurations;
+    private final HashVote vote;
+    private final OwnHashes own;
+    private final LogTail tail;
+    private final AgentReports reports;
+    private final UnsafeBuffer payload = new UnsafeBuffer(new byte[RangeHash.LENGTH]);
+    /** The next three describe entries of this term; those of an earlier one may have been truncated. */
+    private long term;
+    private long markIndex;
+    private long markNs;
+    private long settledMarkIndex;
+
+    DivergenceEntries(final MemberCore member, final HashVote vote, final OwnHashes own, final LogTail tail, final AgentReports reports) {
+        this.vote = vote;
+        this.own = own;
+        this.tail = tail;
+        this.reports = reports;
+        core = member.core;
+        configurations = member.configurations;
+    }
+
+    /** @return the number of entries appended. */
+    int onTime(final long nowNs) {
+        final String finding = vote.pollFinding(nowNs);
+        if (finding != null) {
+            final Position divergences = reports.counts().divergences;
+            divergences.set(divergences.getPlain() + 1);
+            reports.statistics().onError(new EngineException(finding));
+        }
+        if (!core.acceptsCommands() || !core.servesReads() || configurations.current().featureLevel() < FeatureLevel.RULES) {
+            return 0;
+        }
+        if (term != core.term()) {
+            term = core.term();
+            markIndex = 0;
+            markNs = nowNs - MARK_INTERVAL_NS;
+            settledMarkIndex = 0;
+        }
+        return appendMajority() + appendMark(nowNs);
+    }
+
+    private int appendMajority() {
+        final RangeHash majority = vote.majorityAfter(Math.max(settledMarkIndex, own.settledMarkIndex()));
+        if (majority == null) {
+            return 0;
+        }
+        majority.encode(payload, 0);
+        final int crc = Crc32c.compute(payload, 0, RangeHash.LENGTH);
+        final int appended = tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MAJORITY, crc, payload, RangeHash.LENGTH);
+        if (appended > 0) {
+            settledMarkIndex = majority.markIndex();
+        }
+        return appended;
+    }
+
+    private int appendMark(final long nowNs) {
+        // An effect before the last mark is covered by it, even if this member has not applied that mark yet.
+        if (own.unmarkedIndex() <= markIndex || nowNs - markNs < MARK_INTERVAL_NS || !core.acceptsCommands() ||
+            tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MARK) == 0) {
+            return 0;
+        }
+        markIndex = tail.lastIndex();
+        markNs = nowNs;
+        return 1;
+    }
+}
