@@ -52,6 +52,15 @@ final class TransactionContentionTest {
     }
 
     @Test
+    void shouldCommitEveryTransactionWhenTwoClientsCompete() {
+        try (StoreRig rig = StoreRig.remote(dir, 1); CairnClient second = CairnClient.connect(rig.members.context());
+            KeyValueStore other = second.keyValueStore()) {
+            run(rig, PLATFORM_THREADS, 40, (own, thread) -> (thread % 2 == 0 ? own : other).transaction(tx -> add(tx, "next", 1)));
+            assertEquals(40 * ROUNDS, number(other.get(bytes("next"))));
+        }
+    }
+
+    @Test
     @EnabledForJreRange(min = JRE.JAVA_21)
     void shouldCommitEveryTransactionWhenVirtualThreadsShareOneKey() throws ReflectiveOperationException {
         final ExecutorService threads = (ExecutorService)Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);

@@ -131,7 +131,8 @@ final class KeyQueues {
                 ticket = ++lastTicket;
             }
             for (final Key key : keys.keySet()) {
-                if (queues.containsKey(key) && !joined.containsKey(key)) {
+                final Queue queue = queues.get(key);
+                if (queue != null && queue.holder != this && (queue.holder != null || queue.waiters.first().ticket < ticket)) {
                     return false;
                 }
             }
