@@ -1,6 +1,7 @@
 package io.cairn.wal.io;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -8,6 +9,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -84,9 +86,29 @@ public final class MappedStorageIo implements StorageIo {
         }
     }
 
+    /** Unlike {@link Files#exists}, this does not take a path that cannot be looked up for a missing one. */
     @Override
     public boolean exists(final Path path) {
-        return Files.exists(path);
+        try {
+            Files.readAttributes(path, BasicFileAttributes.class);
+            return true;
+        } catch (final NoSuchFileException missing) {
+            return false;
+        } catch (final IOException failure) {
+            if (isBelowAFile(path)) {
+                return false;
+            }
+            throw failure(path, "the path cannot be looked up", failure);
+        }
+    }
+
+    private static boolean isBelowAFile(final Path path) {
+        for (Path above = path.getParent(); above != null; above = above.getParent()) {
+            if (Files.exists(above)) {
+                return !Files.isDirectory(above);
+            }
+        }
+        return false;
     }
 
     @Override
@@ -97,6 +119,8 @@ public final class MappedStorageIo implements StorageIo {
             return List.of();
         } catch (final IOException failure) {
             throw failure(dir, "the directory cannot be listed", failure);
+        } catch (final UncheckedIOException failure) {
+            throw failure(dir, "the directory cannot be listed", failure.getCause());
         }
     }
 

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -62,6 +63,16 @@ class MappedStorageIoTest {
             }
             assertTrue(Files.exists(disk.fill()));
         }
+    }
+
+    @Test
+    void shouldNotTakeAPathThatCannotBeLookedUpForAMissingOne() throws IOException {
+        final MappedStorageIo io = new MappedStorageIo();
+        final Path loop = Files.createSymbolicLink(dir.resolve("loop"), Path.of("loop"));
+
+        assertThrows(StorageException.class, () -> io.exists(loop));
+        assertFalse(io.exists(dir.resolve("missing/file")));
+        assertFalse(io.exists(Files.createFile(dir.resolve("file")).resolve("below/it")));
     }
 
     @Test
