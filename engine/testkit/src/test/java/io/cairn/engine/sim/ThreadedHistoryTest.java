@@ -1,14 +1,22 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.status.CounterSample;
+import io.cairn.engine.status.CountersView;
+import io.cairn.engine.status.EngineCounter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -27,6 +35,37 @@ final class ThreadedHistoryTest {
     @CsvSource({"callers,true", "shared,true", "callers,false"})
     void shouldRecordLinearizableHistories(final String mode, final boolean changesShape) throws Exception {
         assertNull(ThreadedRegisters.run(directory, mode, changesShape, ROUNDS));
+    }
+
+    /** The number of cores decides the default threading and how callers wait, so this needs a JVM of its own. */
+    @ParameterizedTest
+    @ValueSource(strings = {"auto", "callers"})
+    void shouldRecordLinearizableHistoriesWithEightCoresGroupCommitAndATinyCache(final String mode) throws Exception {
+        final Path data = directory.resolve("data");
+        final Path output = directory.resolve("output");
+        final Process process = new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:ActiveProcessorCount=8", "-Xmx256m", "-ea",
+            "-XX:+UseSerialGC", "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
+            ThreadedHistoryTest.class.getName(), data.toString(), mode).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        try {
+            assertTrue(process.waitFor(5, TimeUnit.MINUTES), "the process did not end");
+            assertEquals(0, process.exitValue(), Files.readString(output));
+        } finally {
+            process.destroyForcibly();
+        }
+
+        try (CountersView counters = CountersView.open(data.resolve("counters.dat"))) {
+            assertEquals(8, valueOf(counters, EngineCounter.CORES));
+            assertTrue(valueOf(counters, EngineCounter.CACHE_MISSES) > 0, "no page was read from the disk");
+        }
+    }
+
+    private static long valueOf(final CountersView counters, final EngineCounter counter) {
+        return counters.samples().stream().filter(sample -> sample.counter() == counter).mapToLong(CounterSample::value).sum();
+    }
+
+    public static void main(final String[] args) throws Exception {
+        assertNull(ThreadedRegisters.run(Path.of(args[0]), args[1], true, 1, Map.of("durability", "group", "state.cache.size", "64k")));
     }
 
     @Test
