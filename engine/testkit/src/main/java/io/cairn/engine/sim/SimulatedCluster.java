@@ -228,7 +228,8 @@ final class SimulatedCluster implements FaultInjector.Host {
             members.get(id).healDisk();
             restartNs[id] = timeline.nowNs();
         }
-        if (mix.isQuorumAlone() && isFounded && mix.members() > 1) {
+        // After unclean stops under the other levels, an election may need an answer from every voter.
+        if (mix.isQuorumAlone() && "group".equals(mix.durability()) && isFounded && mix.members() > 1) {
             coverage.add(Coverage.Event.QUORUM_ALONE_HEALED);
             for (int left = (mix.members() - 1) / 2; left > 0; left--) {
                 loseForGood(random.current().nextInt(mix.members()));
