@@ -1,0 +1,211 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.wal.io.FaultPlan;
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.SimulatedOperation;
+import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+import static io.cairn.snapshot.StoreFixture.DIR;
+import static io.cairn.snapshot.StoreFixture.context;
+import static io.cairn.snapshot.StoreFixture.settle;
+import static io.cairn.snapshot.StoreFixture.take;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Only wrong bytes and lasting read errors cost a snapshot its place. */
+final class PassingErrorTest {
+    private final SimulatedStorageIo io = new SimulatedStorageIo(1);
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final TestState state = new TestState();
+    private final List<SnapshotFinding> damage = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
+    private SnapshotStore store = open();
+
+    private SnapshotStore open() {
+        final SnapshotStore opened = new SnapshotStore(context(io).conclude());
+        opened.damage().reportTo(damage::add, errors::add);
+        return opened;
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+        state.close();
+        assertEquals(0, io.openHandles());
+    }
+
+    private SnapshotManifest snapshot(final long index, final boolean isIncremental) {
+        state.change(random, isIncremental ? 10 : 300, 500);
+        return take(store, state, index, isIncremental);
+    }
+
+    private void fail(final SimulatedOperation failing) {
+        io.faults((number, operation, path) -> operation == failing ? StorageException.Kind.IO : null);
+    }
+
+    private static Path pages(final SnapshotManifest manifest) {
+        return DIR.resolve(manifest.name()).resolve("pages.dat");
+    }
+
+    private void flip(final SnapshotManifest manifest) {
+        for (int offset = 4096 + 77; offset < io.sizeOf(pages(manifest)); offset += TestState.PAGE_SIZE) {
+            io.damage(pages(manifest), offset, (byte)~io.byteAt(pages(manifest), offset));
+        }
+    }
+
+    private void assertRestores(final SnapshotManifest manifest) {
+        final LoadedSnapshot loaded = StoreFixture.restore(store);
+        try (TestState restored = new TestState(loaded.tables())) {
+            assertEquals(manifest.name(), loaded.manifest().name());
+            assertEquals(state.digest(), restored.digest());
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"OPEN", "READ"})
+    void shouldChangeNothingWhenAnErrorBeginsAtAnyStepOfARestoreOrAVerification(final SimulatedOperation failing) {
+        snapshot(1, false);
+        snapshot(2, false);
+        final SnapshotManifest newest = snapshot(3, true);
+        final List<String> names = io.list(DIR);
+        int refusals = 0;
+        for (int passing = 0; refusals == passing; passing++) {
+            final int[] left = {passing};
+            io.faults((number, operation, path) -> operation == failing && left[0]-- <= 0 ? StorageException.Kind.IO : null);
+            try (SnapshotStore other = open()) {
+                assertRestoresIndex(other, 3);
+                assertTrue(other.isWhole(other.newest().orElseThrow()));
+            } catch (final StorageException passes) {
+                refusals++;
+            }
+            assertEquals(names, io.list(DIR));
+        }
+        assertTrue(refusals > 10, refusals + " steps");
+        io.faults(FaultPlan.NONE);
+        assertRestores(newest);
+    }
+
+    private static void assertRestoresIndex(final SnapshotStore from, final long index) {
+        final LoadedSnapshot loaded = StoreFixture.restore(from);
+        loaded.tables().arena().close();
+        assertEquals(index, loaded.manifest().index());
+    }
+
+    @Test
+    void shouldRestoreWhenEveryOtherReadFails() {
+        snapshot(1, false);
+        final SnapshotManifest newest = snapshot(2, true);
+        final int[] reads = {0};
+        io.faults((number, operation, path) -> operation == SimulatedOperation.READ && reads[0]++ % 2 == 0 ? StorageException.Kind.IO : null);
+        assertEquals(List.of(), store.verify(newest));
+        assertRestores(newest);
+    }
+
+    @Test
+    void shouldSetASnapshotAsideWhenASectorStaysUnreadable() {
+        snapshot(1, false);
+        final SnapshotManifest newest = snapshot(2, false);
+        io.damageUnreadable(pages(newest), 4096, 1);
+        assertEquals("pages.dat", store.verify(newest).get(0).file());
+        assertTrue(io.exists(DIR.resolve(newest.name() + SnapshotNames.DAMAGED)));
+        assertEquals(1, store.damage().damagedCount());
+    }
+
+    @Test
+    void shouldKeepASnapshotWhenSomebodyHasPutAFileIntoIt() {
+        final SnapshotManifest only = snapshot(1, false);
+        io.open(DIR.resolve(only.name()).resolve(".DS_Store"), OpenMode.CREATE_NEW).close();
+        assertEquals(List.of(), store.verify(only));
+    }
+
+    @Test
+    void shouldKeepTheNamesOfTheLastChainUntilItIsReplaced() {
+        final SnapshotManifest full = snapshot(1, false);
+        final SnapshotManifest increment = snapshot(2, true);
+        flip(full);
+        try (SnapshotStore other = open()) {
+            assertTrue(other.restoreNewest(TestState::newArena).loaded().isEmpty());
+        }
+        assertFalse(store.verify(full).isEmpty());
+        assertEquals(List.of(), store.list());
+        assertEquals(List.of(full.name(), increment.name()), io.list(DIR));
+
+        final SnapshotManifest next = snapshot(3, true);
+        assertFalse(next.isIncremental());
+        assertEquals(List.of(full.name() + SnapshotNames.DAMAGED, increment.name() + SnapshotNames.DAMAGED, next.name()), io.list(DIR));
+    }
+
+    @Test
+    void shouldTakeBackOnlyWhatVerifiesAndFits() {
+        final SnapshotManifest damaged = snapshot(1, false);
+        snapshot(2, true);
+        final SnapshotManifest foreign = snapshot(3, false);
+        final SnapshotManifest full = snapshot(4, false);
+        final SnapshotManifest increment = snapshot(5, true);
+        flip(damaged);
+        store.close();
+        io.list(DIR).forEach(name -> io.rename(DIR.resolve(name), DIR.resolve(name + SnapshotNames.DAMAGED)));
+
+        store = open();
+        assertEquals(List.of(full.name(), increment.name()), store.damage().takeBack(manifest -> manifest.index() != foreign.index()));
+        assertRestores(increment);
+        try (SimulatedStorageIo after = io.afterPowerLoss(1)) {
+            assertEquals(List.of(full.name(), increment.name()), new SnapshotVerifier(after).names(DIR));
+        }
+    }
+
+    @Test
+    void shouldReportAFailedMergeAndKeepItsChain() {
+        snapshot(1, false);
+        final SnapshotManifest newest = snapshot(2, true);
+        store.upkeep().compact(2);
+        fail(SimulatedOperation.OPEN);
+        settle(store);
+        assertEquals(1, store.damage().failedMergeCount());
+        assertTrue(errors.get(0).contains("could not be merged"), errors::toString);
+        assertEquals(List.of(), damage);
+        io.faults(FaultPlan.NONE);
+        assertRestores(newest);
+    }
+
+    @Test
+    void shouldReportDamageThatAMergeFinds() {
+        final SnapshotManifest full = snapshot(1, false);
+        snapshot(2, true);
+        flip(full);
+        store.upkeep().compact(2);
+        settle(store);
+        assertEquals(List.of(full.name()), damage.stream().map(SnapshotFinding::snapshot).toList());
+        assertEquals(2, store.damage().damagedCount());
+    }
+
+    @Test
+    void shouldReportAFailedRemovalAndFinishItWhenTheErrorHasPassed() {
+        for (int index = 1; index <= 3; index++) {
+            snapshot(index, false);
+        }
+        fail(SimulatedOperation.DELETE);
+        settle(store);
+        assertEquals(1, store.damage().failedRemovalCount());
+        assertTrue(errors.get(0).contains("could not be removed"), errors::toString);
+        assertEquals(3, io.list(DIR).size());
+
+        io.faults(FaultPlan.NONE);
+        store.doWork(TimeUnit.MINUTES.toNanos(1));
+        assertEquals(store.list().stream().map(SnapshotManifest::name).toList(), io.list(DIR));
+    }
+}
