@@ -29,6 +29,7 @@ public final class SnapshotHandover {
     private long baseIndex;
     private long baseEpoch;
     private boolean isCurrent;
+    private volatile boolean isLast;
 
     /** Snapshotter. */
     public void request() {
@@ -65,6 +66,16 @@ public final class SnapshotHandover {
     /** Applier, before the capture: false for a state that is being rebuilt, and lacks entries that were applied before. */
     public void current(final boolean value) {
         isCurrent = value;
+    }
+
+    /** Any thread: the engine is closing, and its last snapshot is to include every applied entry. */
+    public void expectLast() {
+        isLast = true;
+    }
+
+    /** Applier: true if it must not apply new entries any more. */
+    public boolean isLastExpected() {
+        return isLast;
     }
 
     public boolean isCurrent() {

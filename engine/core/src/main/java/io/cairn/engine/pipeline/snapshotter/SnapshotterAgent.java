@@ -22,6 +22,7 @@ import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
@@ -78,6 +79,7 @@ public final class SnapshotterAgent implements Agent {
     private final NodeStorage storage;
     private final EngineFailure failure;
     private final boolean isIncremental;
+    private final boolean hasCustomMachine;
     /** Not where commits wait for the same disk, nor where the user or a profile chose a rate. */
     private final boolean hurriesToSaveMemory;
     private final Wakeup applierWakeup;
@@ -114,7 +116,7 @@ public final class SnapshotterAgent implements Agent {
     private long begunNs;
     private long nextTidyNs;
     /** Entries between state and log are missing here. */
-    private boolean isIncomplete;
+    private volatile boolean isIncomplete;
     private volatile boolean isClosing;
     private volatile boolean closed;
 
@@ -154,6 +156,7 @@ public final class SnapshotterAgent implements Agent {
         nanoClock = settings.nanoClock();
         policy = newPolicy(settings, storage);
         isIncremental = configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
+        hasCustomMachine = !(storage.state().machine() instanceof KeyValueStateMachine);
         hurriesToSaveMemory = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
         final long transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
@@ -254,9 +257,13 @@ public final class SnapshotterAgent implements Agent {
         return schedule.expectedReplayNs();
     }
 
-    /** @return whether so much log follows the newest snapshot that another one shortens the next start. Any thread. */
+    /**
+     * Any thread. A custom machine may start again with other code, so it is left nothing to replay.
+     *
+     * @return whether a close should take a last snapshot.
+     */
     public boolean isWorthASnapshot() {
-        return schedule.isWorthASnapshot();
+        return !isIncomplete && (hasCustomMachine ? positions.applied.get() > store.newestIndex() : schedule.isWorthASnapshot());
     }
 
     /**
@@ -266,6 +273,9 @@ public final class SnapshotterAgent implements Agent {
      */
     public CompletableFuture<SnapshotManifest> demandLast() {
         isClosing = true;
+        if (hasCustomMachine) {
+            handover.expectLast();
+        }
         return demand();
     }
 
