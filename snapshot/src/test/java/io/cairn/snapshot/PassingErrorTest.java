@@ -23,7 +23,6 @@ import static io.cairn.snapshot.StoreFixture.settle;
 import static io.cairn.snapshot.StoreFixture.take;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Only wrong bytes and lasting read errors cost a snapshot its place. */

@@ -70,7 +70,7 @@ final class StateMachineTest {
     void shouldRestoreAUsersMachineFromItsSnapshotAndTheLogBehindIt(final String mode) {
         final WordCountMachine first = new WordCountMachine();
         final long snapshotIndex;
-        try (StorageEngine engine = StorageEngine.launch(context(first).set("threading.mode", mode));
+        try (StorageEngine engine = StorageEngine.launch(context(first).set("threading.mode", mode).set("snapshot.close.timeout", "0"));
              MachineClient client = engine.machineClient()) {
             for (int i = 1; i <= 50; i++) {
                 assertEquals(i, count(client.command(bytes("often"))));
