@@ -100,7 +100,7 @@ final class DivergenceProcessTest {
             final long reportedMs = awaitInLog(0, "no majority agrees");
             machine.command(STORE_ZERO);
             assertTrue(CliRun.of("cluster", "status", "--cluster", cluster).out.contains("has diverged"));
-            assertEquals(1, CliRun.of("cluster", "digest", "--cluster", cluster).code);
+            assertEquals(1, CliRun.of("cluster", "digest", "--cluster", cluster, "--timeout", "5s").code);
             System.out.println("a minority stopped after " + stoppedMs + " ms; without a majority it was reported after " + reportedMs + " ms");
         }
     }

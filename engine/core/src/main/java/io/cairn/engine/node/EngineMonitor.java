@@ -203,6 +203,9 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.SNAPSHOT_INDEX, storage.snapshots().newestIndex());
         set(EngineCounter.SNAPSHOT_SIZE, storage.snapshots().newestBytes());
         set(EngineCounter.SNAPSHOT_DISK, storage.snapshots().allBytes());
+        set(EngineCounter.SNAPSHOTS_DAMAGED, storage.snapshots().damage().damagedCount());
+        set(EngineCounter.SNAPSHOT_MERGE_FAILURES, storage.snapshots().damage().failedMergeCount());
+        set(EngineCounter.SNAPSHOT_REMOVAL_FAILURES, storage.snapshots().damage().failedRemovalCount());
         set(EngineCounter.CLUSTER_INFO, pipeline.positions().clusterId.get());
         sampleCounts(pipeline.counts());
         sampleStateUsage();

@@ -175,6 +175,12 @@ public enum EngineCounter {
     CACHE_HIT_PERCENT(1165, Kind.GAUGE, Unit.NONE, "Cache hit ratio in percent, since the start."),
     /** Each is also an error with the range of entries. */
     DIVERGENCES(1009, Kind.COUNTER, Unit.NONE, "Times that this member saw the custom state machines of members give different results."),
+    /** With the snapshots that are built on them. */
+    SNAPSHOTS_DAMAGED(1084, Kind.COUNTER, Unit.NONE, "Snapshots that were found damaged."),
+    /** A merge is tried again later. */
+    SNAPSHOT_MERGE_FAILURES(1085, Kind.COUNTER, Unit.NONE, "Merges of snapshots that failed."),
+    /** A removal is tried again later. */
+    SNAPSHOT_REMOVAL_FAILURES(1086, Kind.COUNTER, Unit.NONE, "Removals of old snapshots that failed."),
     /** Version of the state machine. */
     MACHINE_VERSION(1015, Kind.GAUGE, Unit.NONE, "Version of the state machine's rules that is in force."),
     /** Native features that this process does without. */

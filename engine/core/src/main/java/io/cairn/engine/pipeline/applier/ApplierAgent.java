@@ -233,7 +233,9 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private int serve() {
         int work = 0;
         final long committed = positions.committed.get();
-        if (applied < committed && !isBlocked && throttle.tryBeginBatch()) {
+        // While a custom machine's node closes, nothing is applied after its last snapshot.
+        final boolean mayApply = !isBlocked && (applied < answered || !handover.isLastExpected());
+        if (applied < committed && mayApply && throttle.tryBeginBatch()) {
             work += applyUpTo(Math.min(committed, applied + APPLY_LIMIT));
             if (views.isBufferFull() || throttle.isPacing()) {
                 flush();
