@@ -3,7 +3,6 @@ package io.cairn.engine.rpc.client;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -30,7 +29,7 @@ final class AdminCall implements ClientTask {
         this.target = target;
         this.request = request;
         this.deadlineNs = deadlineNs;
-        channel = new AdminChannel<>(agent, () -> List.of(target), context, body -> AdminFrames.copy(body, body.capacity()));
+        channel = new AdminChannel<>(agent, target, context, body -> AdminFrames.copy(body, body.capacity()));
         explanation = "member " + target + " does not answer";
     }
 
@@ -64,7 +63,7 @@ final class AdminCall implements ClientTask {
                 answer.completeExceptionally(new EngineException("member " + target + " does not belong to this client's cluster"));
             }
         } else if (channel.canSend()) {
-            channel.send(request, nowNs);
+            channel.send(request);
             work++;
         } else if (channel.isClosed()) {
             onLost(channel.isRejected());

@@ -4,14 +4,11 @@ import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
- * One request at a time and its reply, over a connection of its own: for administration, change streams and held versions. It connects to each of
- * its targets in turn, with a pause between them. Owner: the thread of the client's network.
+ * One request at a time to one member, and its reply. It connects again after a pause. Owner: the thread of the client's network.
  *
  * @param <R> a decoded reply.
  */
@@ -19,24 +16,22 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final RemoteAgent agent;
-    private final Supplier<List<String>> targets;
+    private final String target;
     private final long context;
     private final Function<UnsafeBuffer, R> decoder;
     private MemberConnection connection;
-    private String target = "";
     private long leftNs;
     private boolean isPaused;
     private boolean isWaiting;
-    private long sentNs;
     private R reply;
 
     /**
      * @param context which handler of the member gets the requests.
      * @param decoder must not return null, nor keep the buffer.
      */
-    AdminChannel(final RemoteAgent agent, final Supplier<List<String>> targets, final long context, final Function<UnsafeBuffer, R> decoder) {
+    AdminChannel(final RemoteAgent agent, final String target, final long context, final Function<UnsafeBuffer, R> decoder) {
         this.agent = agent;
-        this.targets = targets;
+        this.target = target;
         this.context = context;
         this.decoder = decoder;
     }
@@ -45,8 +40,6 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     int doWork(final long nowNs) {
         if (connection == null && !(isPaused && nowNs - leftNs < PAUSE_NS)) {
             isPaused = false;
-            final List<String> all = targets.get();
-            target = all.get((all.indexOf(target) + 1) % all.size());
             connection = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, this, nowNs);
         }
         final int work = connection == null ? 0 : connection.doWork(nowNs);
@@ -57,9 +50,8 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     }
 
     /** @return false if the request must be sent again later. */
-    boolean send(final byte[] request, final long nowNs) {
+    boolean send(final byte[] request) {
         isWaiting = connection.send(ClientMessage.ADMIN, context, new UnsafeBuffer(request), 0, request.length);
-        sentNs = nowNs;
         return isWaiting;
     }
 
@@ -74,11 +66,6 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     /** A request was sent and its reply was not taken yet. */
     boolean isWaiting() {
         return isWaiting;
-    }
-
-    /** When the last request was sent. */
-    long sentNs() {
-        return sentNs;
     }
 
     boolean canSend() {
@@ -98,17 +85,12 @@ final class AdminChannel<R> implements MemberConnection.Listener {
         return CloseReason.isFinal(connection.closeReason()) || connection.closeReason() == CloseReason.VIOLATION;
     }
 
-    /** @return null between two members, and while the client has no network. */
+    /** @return null between two connections, and while the client has no network. */
     MemberConnection connection() {
         return connection;
     }
 
-    /** @return the member that it is connected to, or was last. */
-    String target() {
-        return target;
-    }
-
-    /** Gives up this member and any request to it; the next one is tried after a pause. */
+    /** Gives up the connection and its request; the next one is opened after a pause. */
     void leave(final long nowNs) {
         close();
         isPaused = true;

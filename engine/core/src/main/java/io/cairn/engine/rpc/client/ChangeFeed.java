@@ -3,221 +3,239 @@ package io.cairn.engine.rpc.client;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.rpc.protocol.ChangesReply;
-import io.cairn.engine.rpc.protocol.ChangesRequest;
-import io.cairn.engine.rpc.protocol.ClientMessage;
-import org.agrona.concurrent.OneToOneConcurrentArrayQueue;
-import org.agrona.concurrent.UnsafeBuffer;
+import io.cairn.engine.rpc.protocol.KeyFilter;
 
-import java.lang.invoke.VarHandle;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Asks for committed commands, a piece at a time, and lays the answers down for who watches. Any member will do, since all of them commit the same
- * entries at the same indices: where one goes, knows no leader, or no longer has what is wanted, the next is asked for exactly what comes next. So
- * nothing is missed and nothing comes twice. A member of another history is never asked, because its indices name other entries.
+ * One watch: its position, the entries that wait for its reader, and the members that could not serve it. All members commit the same entries at the
+ * same indices, so any of them continues it without a gap or a repetition. A member of another history is never used.
  *
- * <p>Owner: the thread of the client's network; {@link #take} and {@link #end} are for the thread that watches. Who does not look holds up this
- * alone: a few answers lie ready, and no more is asked for.
+ * <p>Owner: the client's thread, except for the methods marked as the reader's. A full buffer only takes this watch out of the next requests.
  */
-final class ChangeFeed implements ClientTask {
-    private static final int READY_MAX = 4;
-    private static final int WAIT_MS = 500;
-    private static final long REPLY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
+final class ChangeFeed {
     private static final long DRIVEN_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final RemoteAgent agent;
-    private final AdminChannel<ChangesReply> channel;
-    private final int tableId;
-    private final byte[] prefix;
-    private final OneToOneConcurrentArrayQueue<ChangesReply> ready = new OneToOneConcurrentArrayQueue<>(READY_MAX);
-    /** Who could not help since somebody did last. */
-    private final Set<String> skipped = new HashSet<>();
-    /** Why: the entry wanted is gone there, or it cannot be. Null where nobody was as clear. */
-    private ChangesReply refusal;
-    private long nextIndex;
-    private volatile boolean isOver;
-    private volatile boolean isEnded;
-    private final AtomicLong historyId = new AtomicLong();
-    /** Of a member that was skipped since the last answer; 0 if none was. */
-    private volatile long otherHistoryId;
-    /** Flags of the requests; 0 until the first poll says what is wanted. */
-    private volatile int flags;
-    private volatile Thread waiter;
-    private volatile Thread networkThread;
+    /** The member that it reads from; null while it moves to another. */
+    MemberWatches member;
+    /** Where it moves to, and when. */
+    String target;
+    long moveNs;
+    /** Whether its last reply reached the end of the member's log. */
+    boolean isCaughtUp;
+    /** Whether the member's outstanding long poll includes it. */
+    boolean isInTail;
+    /** A shared request was refused, perhaps because of another watch, so the next one is not shared. */
+    boolean isAlone;
+    /** Number of the last catch-up request that included it. */
+    long turn;
 
-    ChangeFeed(final RemoteAgent agent, final long fromIndex, final int tableId, final byte[] prefix) {
-        this.agent = agent;
-        channel = new AdminChannel<>(agent, agent::targets, ClientMessage.TO_ENGINE, this::decode);
-        this.tableId = tableId;
-        this.prefix = prefix;
+    private final Watches watches;
+    private final KeyFilter filter;
+    private final Queue<WatchedEntry> ready = new ConcurrentLinkedQueue<>();
+    private final AtomicLong bufferedBytes = new AtomicLong();
+    private final AtomicLong historyId = new AtomicLong();
+    /** The members that could not serve it since one last did. */
+    private final Set<String> skipped = new HashSet<>();
+    /** Their most definite reason; null if none was definite. */
+    private ChangesReply refusal;
+    private boolean isLagging;
+    private long laggingSinceNs;
+    /** Every selected entry before this one has been added to {@link #ready}. */
+    private volatile long nextIndex;
+    private volatile boolean wantsDetails;
+    private volatile boolean isStarted;
+    private volatile boolean isFull;
+    private volatile boolean isEnded;
+    private volatile boolean isOver;
+    private volatile ChangesReply failure;
+    /** Of a member that was skipped since the last reply; 0 if none was. */
+    private volatile long otherHistoryId;
+    private volatile Thread waiter;
+
+    ChangeFeed(final Watches watches, final long fromIndex, final KeyFilter filter) {
+        this.watches = watches;
+        this.filter = filter;
         nextIndex = fromIndex;
     }
 
-    /** Who watches: @return the next answer, or null while there is none. */
-    ChangesReply take() {
-        final ChangesReply reply = ready.poll();
-        if (reply != null) {
-            // There is room for another.
-            agent.signal();
-        }
-        return reply;
+    /** Reader: starts the requests. */
+    void start(final boolean withDetails) {
+        wantsDetails = withDetails;
+        isStarted = true;
+        watches.wake();
     }
 
-    /** Watcher: starts the requests. */
-    void start(final boolean wantsDetails) {
-        flags = ChangesRequest.EXTENDED_BATCHES | (wantsDetails ? ChangesRequest.DETAILS : 0);
-        agent.signal();
-    }
-
-    /** Watcher, before {@link #start}. */
+    /** Reader, before {@link #start}. */
     void requireHistory(final long required) {
         historyId.set(required);
     }
 
-    long historyId() {
-        return historyId.get();
+    /** Reader: @return the next entry, or null. */
+    WatchedEntry take() {
+        final WatchedEntry entry = ready.poll();
+        if (entry != null && bufferedBytes.addAndGet(-entry.sizeBytes()) <= watches.bufferBytes() / 2 && isFull) {
+            isFull = false;
+            watches.wake();
+        }
+        return entry;
     }
 
-    /** Watcher: parks until there is an answer, or briefly if this thread has to run the network itself. */
+    /** Reader: parks until there is an entry, or briefly if this thread has to run the network itself. */
     void await(final long timeoutNs) {
-        final Thread current = Thread.currentThread();
-        waiter = current;
+        waiter = Thread.currentThread();
         if (ready.isEmpty() && !isOver) {
-            LockSupport.parkNanos(this, networkThread == null || networkThread == current ? Math.min(timeoutNs, DRIVEN_PAUSE_NS) : timeoutNs);
+            LockSupport.parkNanos(this, watches.isRunByAnotherThread() ? timeoutNs : Math.min(timeoutNs, DRIVEN_PAUSE_NS));
         }
         waiter = null;
     }
 
-    private void publish(final ChangesReply reply) {
-        ready.add(reply);
-        VarHandle.fullFence();
-        LockSupport.unpark(waiter);
-    }
-
-    /** Who watches: no more is wanted. */
+    /** Reader: no more is wanted. */
     void end() {
         isEnded = true;
+        ready.clear();
+        watches.wake();
     }
 
-    /** @return true once nothing will come any more but what lies ready. Any thread. */
+    /** Reader: @return true once nothing more is added. */
     boolean isOver() {
         return isOver;
     }
 
-    @Override
-    public int doWork(final long nowNs) {
-        if (networkThread != Thread.currentThread()) {
-            networkThread = Thread.currentThread();
-        }
-        try {
-            return pursue(nowNs);
-        } catch (final RuntimeException ex) {
-            // A target that is no address, say: the others are.
-            skipMember(refused(String.valueOf(ex.getMessage())), nowNs);
-            return 1;
-        }
+    /** Reader: @return why it is over; null if the client was closed. */
+    ChangesReply failure() {
+        return failure;
     }
 
-    private int pursue(final long nowNs) {
-        final int work = channel.doWork(nowNs);
-        final ChangesReply reply = channel.takeReply();
-        if (reply != null) {
-            onReply(reply, nowNs);
-            return work;
+    /** Reader: the exception for a {@link #failure} other than compaction. */
+    EngineException exception() {
+        if (failure.code() == ChangesReply.LAGGING) {
+            return new EngineException("no reachable member is up to date for this change stream: " + failure.text() +
+                "; check cairn cluster status, then subscribe again from nextIndex()");
         }
-        if (channel.isClosed()) {
-            skipMember(channel.isRejected() ? refused(channel.connection().explanation()) : null, nowNs);
-            return work + 1;
-        }
-        if (channel.isWaiting() && nowNs - channel.sentNs() > REPLY_TIMEOUT_NS) {
-            skipMember(null, nowNs);
-            return work + 1;
-        }
-        return channel.canSend() && ready.size() < READY_MAX ? work + ask(nowNs) : work;
-    }
-
-    private ChangesReply decode(final UnsafeBuffer body) {
-        final ChangesReply reply = ChangesReply.decode(body);
-        return reply != null ? reply : refused("member " + channel.target() + " runs a version that does not support watching; upgrade it");
-    }
-
-    private ChangesReply refused(final String reason) {
-        return ChangesReply.without(ChangesReply.REFUSED, nextIndex, reason);
-    }
-
-    private int ask(final long nowNs) {
-        final long memberHistoryId = channel.connection().historyId();
-        historyId.compareAndSet(0, memberHistoryId);
-        if (flags == 0) {
-            return 0;
-        }
-        if (memberHistoryId == 0) {
-            skipMember(null, nowNs);
-        } else if (memberHistoryId != historyId.get()) {
-            otherHistoryId = memberHistoryId;
-            skipMember(refused(""), nowNs);
-        } else {
-            channel.send(new ChangesRequest(nextIndex, WAIT_MS, tableId, prefix, flags).encode(), nowNs);
-        }
-        return 1;
-    }
-
-    private void onReply(final ChangesReply reply, final long nowNs) {
-        if (reply.code() == ChangesReply.OK && (flags & ChangesRequest.DETAILS) != 0 && !reply.hasDetails()) {
-            final String text = "member " + channel.target() + " runs a release that does not report expired keys; upgrade it";
-            skipMember(refused(text), nowNs);
-        } else if (reply.code() == ChangesReply.OK) {
-            otherHistoryId = 0;
-            skipped.clear();
-            refusal = null;
-            if (reply.nextIndex() > nextIndex) {
-                nextIndex = reply.nextIndex();
-                publish(reply);
-            }
-        } else {
-            skipMember(reply.code() == ChangesReply.ELSEWHERE ? null : reply, nowNs);
-        }
-    }
-
-    /** One that was compacted further than the others, or is of an older version, does not speak for them: each is asked before it is over. */
-    private void skipMember(final ChangesReply why, final long nowNs) {
-        skipped.add(channel.target());
-        if (why != null && (refusal == null || why.code() == ChangesReply.COMPACTED)) {
-            refusal = why;
-        }
-        channel.leave(nowNs);
-        if (refusal != null && skipped.containsAll(agent.targets()) && ready.size() < READY_MAX) {
-            publish(refusal);
-            isOver = true;
-        }
-    }
-
-    @Override
-    public void onNetworkLost() {
-        channel.close();
-    }
-
-    @Override
-    public boolean isDone() {
-        return isOver || isEnded;
-    }
-
-    @Override
-    public void close() {
-        channel.close();
-        isOver = true;
-        LockSupport.unpark(waiter);
-    }
-
-    /** What was refused for good. */
-    EngineException refusal(final ChangesReply reply) {
         if (otherHistoryId != 0) {
             return new HistoryChangedException("the change stream", historyId.get(), otherHistoryId);
         }
-        return new EngineException("no member shows its changes to this client: " + reply.text());
+        return new EngineException("no member shows its changes to this client: " + failure.text());
+    }
+
+    /** Any thread. */
+    long nextIndex() {
+        return nextIndex;
+    }
+
+    /** Any thread. */
+    long historyId() {
+        return historyId.get();
+    }
+
+    KeyFilter filter() {
+        return filter;
+    }
+
+    boolean wantsDetails() {
+        return wantsDetails;
+    }
+
+    boolean isStarted() {
+        return isStarted;
+    }
+
+    boolean isDone() {
+        return isOver || isEnded;
+    }
+
+    /** The first member decides the history, unless the reader has. */
+    void bind(final long memberHistoryId) {
+        historyId.compareAndSet(0, memberHistoryId);
+    }
+
+    /** @return whether to request more for it. If not, the reader wakes the client's thread once it has made room. */
+    boolean hasRoom() {
+        if (bufferedBytes.get() <= watches.bufferBytes() / 2) {
+            return true;
+        }
+        isCaughtUp = false;
+        isFull = true;
+        // The reader may have made room before it could see the flag.
+        return bufferedBytes.get() <= watches.bufferBytes() / 2;
+    }
+
+    /** @return false if the buffer is full; the entry is then requested again. One that was added before is ignored. */
+    boolean offer(final WatchedEntry entry) {
+        if (entry.index() < nextIndex) {
+            return true;
+        }
+        if (isDone() || bufferedBytes.get() >= watches.bufferBytes()) {
+            isCaughtUp = false;
+            advance(entry.index());
+            return false;
+        }
+        bufferedBytes.addAndGet(entry.sizeBytes());
+        ready.add(entry);
+        nextIndex = entry.index() + 1;
+        return true;
+    }
+
+    /** No selected entry before this index remains to be added. */
+    void advance(final long index) {
+        if (index > nextIndex && !isDone()) {
+            nextIndex = index;
+        }
+    }
+
+    void wakeReader() {
+        if (waiter != null && !ready.isEmpty()) {
+            LockSupport.unpark(waiter);
+        }
+    }
+
+    void onServed() {
+        otherHistoryId = 0;
+        skipped.clear();
+        refusal = null;
+        isAlone = false;
+        isLagging = false;
+    }
+
+    void onOtherHistory(final long id) {
+        otherHistoryId = id;
+    }
+
+    /**
+     * A member cannot serve this watch. One member does not speak for the others, so the watch fails only when all have been tried: at once if one
+     * has refused it, and after the timeout if one lags. It outlasts members that are down or have no leader.
+     *
+     * @param why null for no definite reason.
+     * @return whether all members have been tried.
+     */
+    boolean skip(final String failed, final ChangesReply why, final List<String> targets, final long timeoutNs, final long nowNs) {
+        skipped.add(failed);
+        final boolean isAll = skipped.containsAll(targets);
+        if (why != null && why.code() == ChangesReply.LAGGING) {
+            laggingSinceNs = isLagging ? laggingSinceNs : nowNs;
+            isLagging = true;
+            refusal = refusal == null && isAll && nowNs - laggingSinceNs > timeoutNs ? why : refusal;
+        } else if (why != null && (refusal == null || why.code() == ChangesReply.COMPACTED)) {
+            refusal = why;
+        }
+        if (isAll && refusal != null) {
+            failure = refusal;
+            close();
+        }
+        return isAll;
+    }
+
+    /** Any thread. */
+    void close() {
+        isOver = true;
+        LockSupport.unpark(waiter);
     }
 }

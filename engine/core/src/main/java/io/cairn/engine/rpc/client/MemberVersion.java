@@ -4,33 +4,33 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.fsm.ApplyStatus;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.DirectBuffer;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Asks a member that holds a version: the first that will. From then on it is that member's, and with the connection it is lost.
+ * Asks a member that holds a version: the first that will. From then on it is that member's, and is lost with it.
  *
  * <p>Two threads, one question at a time: who reads sets {@code asked} and waits for {@code answer}; the thread of the client's network, which owns
  * everything else, takes the one and gives the other. While nobody asks it asks itself, so that the member keeps the version.
  */
-final class MemberVersion implements ClientTask {
+final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private static final byte[] NOTHING = new byte[0];
     private static final int UNKNOWN = -1;
     private static final long KEEP_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(20);
 
     private final RemoteAgent agent;
-    private final AdminChannel<VersionReply> channel;
     private final int kind;
-    /** The history that the minimum index belongs to; 0 for any. */
+    /** The history that the minimum index belongs to; 0 for that of the client's cluster. */
     private final long historyId;
     private final long timeoutNs;
     private volatile VersionRequest asked;
@@ -42,6 +42,11 @@ final class MemberVersion implements ClientTask {
 
     private VersionRequest current;
     private boolean isKeeping;
+    private boolean isQueued;
+    /** The member that holds the version, or that is asked for one. */
+    private String target;
+    private long askedNs;
+    private boolean isPaused;
     /** Who answered that it does not know the request. */
     private final Set<String> older = new HashSet<>();
     private final Set<String> ofOtherHistory = new HashSet<>();
@@ -51,7 +56,6 @@ final class MemberVersion implements ClientTask {
         this.kind = kind;
         this.historyId = historyId;
         this.timeoutNs = timeoutNs;
-        channel = new AdminChannel<>(agent, agent::targets, ClientMessage.TO_ENGINE, this::decode);
     }
 
     /**
@@ -106,59 +110,28 @@ final class MemberVersion implements ClientTask {
 
     @Override
     public int doWork(final long nowNs) {
-        try {
-            return pursue(nowNs);
-        } catch (final RuntimeException ex) {
-            onLost(String.valueOf(ex.getMessage()), nowNs);
-            return 1;
+        if (isQueued) {
+            return 0;
         }
-    }
-
-    private int pursue(final long nowNs) {
         final VersionRequest next = asked;
         if (next != null && next.isLast() && versionId == 0) {
             isOver = true;
             return 1;
         }
-        if (next != null && (current == null || isKeeping && !channel.isWaiting())) {
+        if (next != null && current == null) {
             asked = null;
             begin(next, false);
-        } else if (current == null && versionId != 0 && nowNs - channel.sentNs() > KEEP_NS) {
+        } else if (current == null && versionId != 0 && nowNs - askedNs > KEEP_NS) {
             begin(new VersionRequest(versionId, kind, 0, false, NOTHING), true);
         }
-        final int work = channel.doWork(nowNs);
-        final VersionReply reply = channel.takeReply();
-        if (reply != null) {
-            onReply(reply, nowNs);
-        } else if (channel.isClosed()) {
-            onLost(channel.connection().explanation(), nowNs);
-        } else if (channel.isOpen() && historyId != 0 && channel.connection().historyId() != historyId) {
-            onOtherHistory(channel.connection().historyId(), nowNs);
-        } else if (current != null && channel.canSend()) {
-            if (channel.send(current.encode(), nowNs) && current.isLast()) {
-                isOver = true;
-            }
-        } else if (channel.isWaiting() && nowNs - channel.sentNs() > timeoutNs) {
-            onLost("member " + channel.target() + " is too slow", nowNs);
+        if (current == null || isOver || isPaused && nowNs - askedNs < RETRY_NS) {
+            return 0;
         }
-        return work;
-    }
-
-    private VersionReply decode(final UnsafeBuffer body) {
-        final VersionReply reply = VersionReply.decode(body);
-        return reply != null ? reply : VersionReply.without(UNKNOWN, "member " + channel.target() + " is of an older version");
-    }
-
-    /** A member that was left behind by a recovery may still run, and be past the minimum index in its own history. */
-    private void onOtherHistory(final long id, final long nowNs) {
-        if (id != 0) {
-            otherHistoryId = id;
-            ofOtherHistory.add(channel.target());
-        }
-        onLost("member " + channel.target() + " does not belong to this cluster", nowNs);
-        if (ofOtherHistory.containsAll(agent.targets())) {
-            isOver = true;
-        }
+        target = target == null ? agent.targets().get(0) : target;
+        isPaused = false;
+        isQueued = true;
+        agent.channels().enqueue(target, SharedChannel.Purpose.VERSIONS, this, nowNs);
+        return 1;
     }
 
     private void begin(final VersionRequest request, final boolean isOnlyToKeep) {
@@ -166,17 +139,58 @@ final class MemberVersion implements ClientTask {
         isKeeping = isOnlyToKeep;
     }
 
-    private void onReply(final VersionReply reply, final long nowNs) {
-        if (reply.code() == UNKNOWN) {
-            older.add(channel.target());
+    @Override
+    public byte[] request(final MemberConnection connection, final long nowNs) {
+        askedNs = nowNs;
+        if (isOver) {
+            return null;
         }
-        if (reply.code() == VersionReply.OK) {
+        if (historyId != 0 && connection.historyId() != historyId) {
+            onOtherHistory(connection.historyId(), nowNs);
+            return null;
+        }
+        if (historyId == 0 && versionId == 0 && !agent.survey().admits(connection)) {
+            final String conflict = agent.conflict();
+            onLost(conflict != null ? conflict : "member " + target + " does not belong to this cluster", false, nowNs);
+            return null;
+        }
+        return current.encode();
+    }
+
+    @Override
+    public long replyTimeoutNs() {
+        return timeoutNs;
+    }
+
+    /** A member that was left behind by a recovery may still run, and be past the minimum index in its own history. */
+    private void onOtherHistory(final long id, final long nowNs) {
+        if (id != 0) {
+            otherHistoryId = id;
+            ofOtherHistory.add(target);
+        }
+        onLost("member " + target + " does not belong to this cluster", false, nowNs);
+        if (ofOtherHistory.containsAll(agent.targets())) {
+            isOver = true;
+        }
+    }
+
+    @Override
+    public void onReply(final DirectBuffer bytes, final long nowNs) {
+        isQueued = false;
+        final VersionReply decoded = VersionReply.decode(bytes);
+        final VersionReply reply = decoded != null ? decoded : VersionReply.without(UNKNOWN, "member " + target + " is of an older version");
+        if (reply.code() == UNKNOWN) {
+            older.add(target);
+        }
+        if (current.isLast()) {
+            isOver = true;
+        } else if (reply.code() == VersionReply.OK) {
             versionId = reply.versionId();
             give(reply);
         } else if (older.containsAll(agent.targets())) {
             give(reply);
         } else {
-            onLost(reply.text(), nowNs);
+            onLost(reply.text(), false, nowNs);
         }
     }
 
@@ -189,13 +203,19 @@ final class MemberVersion implements ClientTask {
     }
 
     /** Before there is a version, another member can make one just as well. */
-    private void onLost(final String why, final long nowNs) {
+    @Override
+    public void onLost(final String why, final boolean isRejected, final long nowNs) {
         explanation = why;
-        channel.leave(nowNs);
+        isQueued = false;
         if (versionId != 0) {
             isKeeping = false;
             give(VersionReply.without(VersionReply.GONE, why));
             isOver = true;
+        } else {
+            final List<String> targets = agent.targets();
+            target = targets.get((targets.indexOf(target) + 1) % targets.size());
+            askedNs = nowNs;
+            isPaused = true;
         }
     }
 
@@ -206,12 +226,11 @@ final class MemberVersion implements ClientTask {
 
     @Override
     public void close() {
-        channel.close();
         isOver = true;
     }
 
     @Override
     public void onNetworkLost() {
-        onLost("the network of this client was restarted", channel.sentNs());
+        // The shared channel fails a request that is outstanding. Otherwise the member still holds the version.
     }
 }

@@ -16,6 +16,7 @@ import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
+import io.cairn.engine.rpc.protocol.KeyFilter;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
 import org.agrona.ErrorHandler;
@@ -59,6 +60,8 @@ public final class RemoteAgent implements Agent {
     private final AeronNetwork network;
     private final Standbys standbys;
     private final ClusterSurvey survey;
+    private final SharedChannels channels;
+    private final Watches watches;
     private final Wakeup wakeup;
     private Aeron aeron;
     private long lastWorkNs;
@@ -90,6 +93,8 @@ public final class RemoteAgent implements Agent {
         lastWorkNs = clock.nanoTime();
         standbys = new Standbys(this, view, lastWorkNs);
         survey = new ClusterSurvey(this, view);
+        channels = new SharedChannels(this);
+        watches = new Watches(this, settings.timeoutNs());
         wakeup = new Wakeup(network.sleeper() != null, network.sleeper());
     }
 
@@ -147,6 +152,7 @@ public final class RemoteAgent implements Agent {
                 conversations.remove(i).close();
             }
         }
+        work += watches.doWork(nowNs) + channels.doWork(nowNs);
         lastWorkNs = work > 0 ? nowNs : lastWorkNs;
         return work;
     }
@@ -173,6 +179,7 @@ public final class RemoteAgent implements Agent {
         if (network.current() != aeron) {
             standbys.close();
             survey.onNetworkLost();
+            channels.onNetworkLost(clock.nanoTime());
             for (final RemoteLink link : links) {
                 link.onNetworkLost();
             }
@@ -202,6 +209,10 @@ public final class RemoteAgent implements Agent {
     /** @return bytes of entries that fit the longest message of a wide connection. */
     int messageBytesMax() {
         return FrameDescriptor.computeMaxMessageLength(settings.termLength()) - ClientCodec.PREFIX_LENGTH;
+    }
+
+    SharedChannels channels() {
+        return channels;
     }
 
     ClusterSurvey survey() {
@@ -321,9 +332,9 @@ public final class RemoteAgent implements Agent {
      * @return the changes; one thread.
      */
     public Changes watch(final long fromIndex, final int tableId, final byte[] prefix, final Runnable driver) {
-        final ChangeFeed feed = new ChangeFeed(this, fromIndex, tableId, prefix);
+        final ChangeFeed feed = new ChangeFeed(watches, fromIndex, new KeyFilter(tableId, prefix));
         submit(survey::want);
-        submit(() -> conversations.add(feed));
+        submit(() -> watches.add(feed));
         if (closed) {
             feed.close();
         }
@@ -375,10 +386,12 @@ public final class RemoteAgent implements Agent {
             links.get(i).channel().signal();
         }
         links.clear();
+        watches.close();
         try {
             while (!conversations.isEmpty()) {
                 conversations.remove(conversations.size() - 1).close();
             }
+            channels.close();
             runNetwork();
             network.close();
         } finally {

@@ -2,6 +2,7 @@ package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.node.changes.Changes;
 import io.cairn.engine.rpc.protocol.ChangesReply;
+import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Changes of a cluster in other processes. A poll never waits: what the thread of the client's network has brought is handed over. One thread.
@@ -9,8 +10,10 @@ import io.cairn.engine.rpc.protocol.ChangesReply;
 final class RemoteChanges implements Changes {
     private final ChangeFeed feed;
     private final Runnable driver;
-    private ChangesReply reply;
-    private int at;
+    private final UnsafeBuffer details = new UnsafeBuffer(0, 0);
+    private final UnsafeBuffer command = new UnsafeBuffer(0, 0);
+    /** Taken from the feed and not passed yet, because the taker has thrown. */
+    private WatchedEntry entry;
     private long nextIndex;
     private long sessionId;
     private long serial;
@@ -36,58 +39,62 @@ final class RemoteChanges implements Changes {
         } else if (taker.wantsDetails() && !hasDetails) {
             throw new IllegalStateException("this stream was first polled without all events; subscribe again from nextIndex()");
         }
-        if (reply == null && !hasNext()) {
-            return 0;
+        final int count = handOver(taker, limit);
+        if (count != 0 || limit <= 0) {
+            return count;
         }
-        if (reply == null) {
-            return CLOSED;
-        }
-        if (reply.code() == ChangesReply.COMPACTED) {
-            return COMPACTED;
-        }
-        if (reply.code() != ChangesReply.OK) {
-            throw feed.refusal(reply);
-        }
+        driver.run();
+        return handOver(taker, limit);
+    }
+
+    private int handOver(final Taker taker, final int limit) {
+        // Read before the entries: if there is none, then all up to this position have been passed.
+        final boolean isOver = feed.isOver();
+        final long feedIndex = feed.nextIndex();
         int count = 0;
-        while (count < limit && !isClosed && at < reply.entries().capacity()) {
-            handOver(taker);
+        while (count < limit && !isClosed) {
+            entry = entry == null ? feed.take() : entry;
+            if (entry == null) {
+                return onEmpty(count, isOver, feedIndex);
+            }
+            pass(taker);
+            nextIndex = entry.index() + 1;
+            entry = null;
             count++;
-        }
-        if (at == reply.entries().capacity()) {
-            // Behind the last one there may have been entries that nobody asked for.
-            nextIndex = reply.nextIndex();
-            reply = null;
-            count = Math.max(1, count);
         }
         return count;
     }
 
-    /** @return false while nothing has come. */
-    private boolean hasNext() {
-        driver.run();
-        final boolean isOver = feed.isOver();
-        reply = feed.take();
-        at = 0;
-        return reply != null || isOver;
+    private int onEmpty(final int count, final boolean isOver, final long feedIndex) {
+        if (feedIndex > nextIndex) {
+            // The entries in between were not selected.
+            nextIndex = feedIndex;
+            return Math.max(1, count);
+        }
+        if (count > 0 || !isOver) {
+            return count;
+        }
+        if (feed.failure() == null) {
+            return CLOSED;
+        }
+        if (feed.failure().code() == ChangesReply.COMPACTED) {
+            return COMPACTED;
+        }
+        throw feed.exception();
     }
 
     /** Details and command of one index are passed together: if the taker throws, both come again. */
-    private void handOver(final Taker taker) {
-        ChangesReply.Entry entry = reply.entry(at);
-        if (entry.term() == ChangesReply.Entry.DETAILS_TERM) {
-            if (taker.wantsDetails()) {
-                taker.takeDetails(entry.index(), entry.timestampMs(), reply.entries(), entry.commandOffset(), entry.commandLength());
-            }
-            final ChangesReply.Entry next = reply.entry(entry.end());
-            entry = next != null && next.index() == entry.index() ? next : entry;
+    private void pass(final Taker taker) {
+        if (entry.details() != null && taker.wantsDetails()) {
+            details.wrap(entry.details());
+            taker.takeDetails(entry.index(), entry.timestampMs(), details, 0, entry.details().length);
         }
-        if (entry.term() != ChangesReply.Entry.DETAILS_TERM) {
+        if (entry.command() != null) {
             sessionId = entry.sessionId();
             serial = entry.serial();
-            taker.take(entry.index(), entry.term(), entry.timestampMs(), reply.entries(), entry.commandOffset(), entry.commandLength());
+            command.wrap(entry.command());
+            taker.take(entry.index(), entry.term(), entry.timestampMs(), command, 0, entry.command().length);
         }
-        nextIndex = entry.index() + 1;
-        at = entry.end();
     }
 
     @Override

@@ -33,6 +33,8 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     public static final int ELSEWHERE = 2;
     /** It cannot be; the text says why. */
     public static final int REFUSED = 3;
+    /** This member has not applied what its cluster has committed; the text says why. Older clients get {@link #ELSEWHERE} instead. */
+    public static final int LAGGING = 4;
 
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
     private static final int SCRATCH_LENGTH = 256;

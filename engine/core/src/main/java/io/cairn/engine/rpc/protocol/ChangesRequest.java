@@ -4,10 +4,18 @@ import io.cairn.engine.codec.admin.ChangesRequestDecoder;
 import io.cairn.engine.codec.admin.ChangesRequestEncoder;
 import io.cairn.engine.codec.admin.MessageHeaderDecoder;
 import io.cairn.engine.codec.admin.MessageHeaderEncoder;
+import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
  * What a client asks a member of: the committed commands from an index on. It stands alone, so the next one may go to another member.
@@ -15,19 +23,41 @@ import org.agrona.concurrent.UnsafeBuffer;
  * @param waitMs    how long the answer may take where there is nothing yet.
  * @param tableId   whose commands are wanted; {@link CommandChanges#NO_TABLE} for all commands, of any machine.
  * @param prefix    with which their keys begin; empty for all.
- * @param flags     {@link #EXTENDED_BATCHES} and {@link #DETAILS}; 0 from clients before version 3 of the schema.
+ * @param flags     some of the constants; 0 from clients before version 3 of the schema.
+ * @param filters   of several watches that share the request; table and prefix cover them all. They follow the message, so a member of an older
+ *                  release ignores them and sends more: each is an i32 table id, an i32 length and the prefix.
  */
-public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] prefix, int flags) {
+public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] prefix, int flags, List<KeyFilter> filters) {
     /** The client decodes batches of feature level 1. */
     public static final int EXTENDED_BATCHES = 1;
     /** The client wants the details of entries. */
     public static final int DETAILS = 2;
+    /** The client knows {@link ChangesReply#LAGGING}. */
+    public static final int LAG = 4;
 
     private static final int SCRATCH_LENGTH = 256;
 
+    /** A request of one watch. */
+    public ChangesRequest(final long fromIndex, final int waitMs, final int tableId, final byte[] prefix, final int flags) {
+        this(fromIndex, waitMs, tableId, prefix, flags, List.of());
+    }
+
+    /**
+     * @param filters  at least one.
+     * @param bytesMax of a message; if the filters do not fit, only the one that covers them is sent.
+     * @return a request for all that any of the filters selects.
+     */
+    public static ChangesRequest of(final long fromIndex, final int waitMs, final int flags, final Set<KeyFilter> filters, final int bytesMax) {
+        final KeyFilter cover = filters.stream().reduce(KeyFilter::cover).orElseThrow();
+        final long length = SCRATCH_LENGTH + cover.prefix().length +
+            filters.stream().mapToLong(each -> 2 * Integer.BYTES + each.prefix().length).sum();
+        final boolean isListed = !filters.contains(cover) && length <= Math.min(bytesMax, AdminHandler.REQUEST_BYTES_MAX);
+        return new ChangesRequest(fromIndex, waitMs, cover.tableId(), cover.prefix(), flags, isListed ? List.copyOf(filters) : List.of());
+    }
+
     /** @return whether some commands are left out. */
     public boolean isSelective() {
-        return tableId != CommandChanges.NO_TABLE || prefix.length > 0;
+        return tableId != CommandChanges.NO_TABLE || prefix.length > 0 || !filters.isEmpty();
     }
 
     public boolean has(final int flag) {
@@ -39,7 +69,14 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + prefix.length);
         final ChangesRequestEncoder encoder = new ChangesRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         encoder.fromIndex(fromIndex).waitMs(waitMs).tableId(tableId).flags((short)flags).putPrefix(prefix, 0, prefix.length);
-        return AdminFrames.copy(buffer, encoder.limit());
+        int at = encoder.limit();
+        for (final KeyFilter filter : filters) {
+            buffer.putInt(at, filter.tableId(), LITTLE_ENDIAN);
+            buffer.putInt(at + Integer.BYTES, filter.prefix().length, LITTLE_ENDIAN);
+            buffer.putBytes(at + 2 * Integer.BYTES, filter.prefix());
+            at += 2 * Integer.BYTES + filter.prefix().length;
+        }
+        return AdminFrames.copy(buffer, at);
     }
 
     /**
@@ -59,7 +96,12 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
             final byte[] prefix = new byte[decoder.prefixLength()];
             decoder.getPrefix(prefix, 0, prefix.length);
             final int flags = header.blockLength() > flagsOffset ? decoder.flags() : 0;
-            return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, flags);
+            final ByteBuffer rest = ByteBuffer.wrap(AdminFrames.copy(bytes, length)).order(LITTLE_ENDIAN).position(decoder.limit());
+            final List<KeyFilter> filters = new ArrayList<>();
+            while (rest.remaining() >= Integer.BYTES) {
+                filters.add(new KeyFilter(rest.getInt(), AdminFrames.bytes(rest)));
+            }
+            return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, flags, filters);
         });
     }
 }

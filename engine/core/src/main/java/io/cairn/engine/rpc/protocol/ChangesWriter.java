@@ -8,6 +8,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.List;
+
 /**
  * Collects the entries of one {@link ChangesReply}: those that the request selects, in a form that its client decodes. One thread.
  */
@@ -20,11 +22,11 @@ public final class ChangesWriter implements Changes.Taker {
     private final int entriesBytesMax;
     private final CommandChanges operations = new CommandChanges();
     private final CommandRewriter rewriter = new CommandRewriter();
-    private final Bytes prefix = new Bytes();
     private final Bytes command = new Bytes();
     private final Bytes details = new Bytes();
     private ExpandableArrayBuffer entries;
     private ChangesRequest request;
+    private List<KeyFilter> filters;
     private Changes changes;
     private int length;
     /** Entry whose details are written only if its command is selected. */
@@ -47,7 +49,7 @@ public final class ChangesWriter implements Changes.Taker {
         heldIndex = 0;
         lastIndex = 0;
         undecodableIndex = 0;
-        prefix.wrap(new UnsafeBuffer(of.prefix()), 0, of.prefix().length);
+        filters = of.filters().isEmpty() ? List.of(new KeyFilter(of.tableId(), of.prefix())) : of.filters();
     }
 
     public boolean isComplete() {
@@ -110,8 +112,10 @@ public final class ChangesWriter implements Changes.Taker {
 
     private boolean isSelected(final CommandChanges each) {
         while (each.next()) {
-            if (each.concerns(request.tableId(), prefix)) {
-                return true;
+            for (int i = 0; i < filters.size(); i++) {
+                if (filters.get(i).matches(each)) {
+                    return true;
+                }
             }
         }
         return false;

@@ -1,15 +1,21 @@
 package io.cairn.engine.rpc.server;
 
+import io.cairn.engine.gateway.AdminHandler;
+
+import java.util.Queue;
+
 /**
  * An administrative request on its way, and its answer.
  */
-final class AdminExchange {
+final class AdminExchange implements AdminHandler.Answer {
     private final ClientConnection client;
     private final long context;
+    private final Queue<AdminExchange> answered;
     /** Written once, by any thread, before it is handed over. */
     private byte[] answer;
 
-    AdminExchange(final ClientConnection client, final long context) {
+    AdminExchange(final ClientConnection client, final long context, final Queue<AdminExchange> answered) {
+        this.answered = answered;
         this.client = client;
         this.context = context;
     }
@@ -26,12 +32,12 @@ final class AdminExchange {
         return answer;
     }
 
-    /** @return false for another answer than the first. */
-    synchronized boolean answer(final byte[] payload) {
-        if (answer != null) {
-            return false;
+    /** Only the first answer counts. */
+    @Override
+    public synchronized void complete(final byte[] payload) {
+        if (answer == null) {
+            answer = payload == null ? new byte[0] : payload;
+            answered.add(this);
         }
-        answer = payload == null ? new byte[0] : payload;
-        return true;
     }
 }

@@ -45,9 +45,10 @@ public record AdminServer(
             return;
         }
         switch (AdminFrames.templateId(buffer, offset, length)) {
-            case ChangesRequestDecoder.TEMPLATE_ID ->
-                changes.ask(ChangesRequest.decode(buffer, offset, length), control.status().leader() >= 0, answer::complete);
-            case VersionRequestDecoder.TEMPLATE_ID -> versions.ask(VersionRequest.decode(buffer, offset, length), answer::complete);
+            case ChangesRequestDecoder.TEMPLATE_ID -> changes.ask(ChangesRequest.decode(buffer, offset, length), control, answer::complete);
+            case VersionRequestDecoder.TEMPLATE_ID -> versions.ask(
+                VersionRequest.decode(buffer, offset, length), answer instanceof AdminExchange exchange ? exchange.client().source() : "",
+                answer::complete);
             default -> administer(AdminCodec.decodeRequest(buffer, offset, length), answer);
         }
     }

@@ -1,8 +1,10 @@
 package io.cairn.engine.rpc.server;
 
 import io.aeron.logbuffer.FrameDescriptor;
+import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.node.changes.Changes;
 import io.cairn.engine.node.changes.LogChanges;
+import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
@@ -10,6 +12,7 @@ import io.cairn.engine.rpc.protocol.ChangesWriter;
 import io.cairn.wal.LogCursor;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +33,9 @@ import java.util.function.Supplier;
 public final class ChangeService implements AutoCloseable {
     private static final int QUESTIONS_MAX = 1_024;
     private static final int ENTRIES_LIMIT = 1 << 16;
+    /** Entries times filters that one request is compared with before the next has its turn. */
+    private static final int COMPARISONS_LIMIT = 1 << 22;
+    private static final int READINGS_MAX = 256;
     private static final int WAIT_MAX_MS = 10_000;
     private static final long PARK_MAX_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long IDLE_S = 5;
@@ -40,6 +46,7 @@ public final class ChangeService implements AutoCloseable {
     private final List<Question> arrived = new ArrayList<>();
     private final List<Reading> readings = new ArrayList<>();
     private final ChangesWriter writer;
+    private final LagCheck lagCheck;
     private Thread thread;
     private int questions;
     private boolean isClosed;
@@ -54,6 +61,7 @@ public final class ChangeService implements AutoCloseable {
         this.cursors = cursors;
         this.positions = positions;
         this.hasKeys = hasKeys;
+        lagCheck = new LagCheck(positions, System.nanoTime());
         writer = new ChangesWriter(hasKeys, FrameDescriptor.computeMaxMessageLength((int)termBytes));
     }
 
@@ -61,12 +69,14 @@ public final class ChangeService implements AutoCloseable {
     private static final class Question {
         private final ChangesRequest request;
         private final boolean isInTouch;
+        private final String lag;
         private final Consumer<byte[]> answer;
         private final long deadlineNs;
         private Reading reading;
 
-        Question(final ChangesRequest request, final boolean isInTouch, final Consumer<byte[]> answer) {
+        Question(final ChangesRequest request, final boolean isInTouch, final String lag, final Consumer<byte[]> answer) {
             this.request = request;
+            this.lag = lag;
             this.isInTouch = isInTouch;
             this.answer = answer;
             deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(request.waitMs(), WAIT_MAX_MS));
@@ -85,24 +95,26 @@ public final class ChangeService implements AutoCloseable {
     }
 
     /**
-     * Answer, soon or when there is something.
+     * Answer, soon or when there is something. On the Sequencer's thread.
      *
-     * @param request   of a client; null where its bytes were none.
-     * @param isInTouch whether this member knows who leads: one that does not may lack what is committed elsewhere.
-     * @param answer    called once, on any thread.
+     * @param request of a client; null where its bytes were none.
+     * @param control of this member. One that lags or knows no leader may lack what is committed, and must not say that there is nothing new.
+     * @param answer  called once, on any thread.
      */
-    public void ask(final ChangesRequest request, final boolean isInTouch, final Consumer<byte[]> answer) {
+    void ask(final ChangesRequest request, final MemberControl control, final Consumer<byte[]> answer) {
         final String refusal = request == null ? "malformed request" :
             request.isSelective() && !hasKeys ? "the state machine of this cluster has no tables and keys: ask for all changes" : null;
         if (refusal != null) {
             answer.accept(ChangesReply.without(ChangesReply.REFUSED, 0, refusal).encode());
             return;
         }
+        final MemberStatus status = control.status();
+        final String lag = lagCheck.lag(status, control::beginRead, System.nanoTime());
         final String reason;
         synchronized (this) {
             if (!isClosed && questions < QUESTIONS_MAX) {
                 questions++;
-                arrived.add(new Question(request, isInTouch, answer));
+                arrived.add(new Question(request, status.leader() >= 0, lag, answer));
                 if (thread == null) {
                     start();
                 }
@@ -214,7 +226,8 @@ public final class ChangeService implements AutoCloseable {
         writer.begin(question.request, changes);
         int passed = 0;
         int result = 1;
-        while (result > 0 && passed < ENTRIES_LIMIT && !writer.isComplete()) {
+        final int limit = Math.min(ENTRIES_LIMIT, COMPARISONS_LIMIT / Math.max(1, question.request.filters().size()));
+        while (result > 0 && passed < limit && !writer.isComplete()) {
             result = changes.pollEffects(writer, 1);
             passed += Math.max(0, result);
         }
@@ -225,6 +238,10 @@ public final class ChangeService implements AutoCloseable {
         if (result == Changes.COMPACTED) {
             discard(question);
             return ChangesReply.without(ChangesReply.COMPACTED, question.request.fromIndex(), "");
+        }
+        if (result == 0 && question.lag != null) {
+            final int code = question.request.has(ChangesRequest.LAG) ? ChangesReply.LAGGING : ChangesReply.ELSEWHERE;
+            return ChangesReply.without(code, changes.nextIndex(), question.lag);
         }
         if (System.nanoTime() - question.deadlineNs < 0) {
             return null;
@@ -240,6 +257,12 @@ public final class ChangeService implements AutoCloseable {
                 reading.isInUse = true;
                 return reading;
             }
+        }
+        if (readings.size() >= READINGS_MAX) {
+            readings.stream().filter(idle -> !idle.isInUse).min(Comparator.comparingLong(idle -> idle.idleSinceNs)).ifPresent(oldest -> {
+                readings.remove(oldest);
+                oldest.changes.close();
+            });
         }
         final Reading reading = new Reading(new LogChanges(cursors.get(), positions, index));
         readings.add(reading);

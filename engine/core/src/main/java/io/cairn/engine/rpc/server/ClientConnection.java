@@ -14,6 +14,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -90,6 +91,16 @@ final class ClientConnection {
 
     String address() {
         return request.host();
+    }
+
+    /** @return the same for all connections of one client, which share a socket. Over shared memory each connection counts as a client. */
+    String source() {
+        return settings.isSharedMemory() ? Long.toHexString(request.connectionId()) : request.image().sourceIdentity();
+    }
+
+    /** It carries watches, iterators or administrative requests, and no commands. */
+    boolean isAuxiliary() {
+        return request.has(ClientMessage.FLAG_ANY_MEMBER);
     }
 
     long ageNs(final long nowNs) {
@@ -220,12 +231,12 @@ final class ClientConnection {
     }
 
     /** @return null when too many administrative requests are open. */
-    AdminExchange newExchange(final long context) {
+    AdminExchange newExchange(final long context, final Queue<AdminExchange> answered) {
         if (adminInFlight >= ADMIN_MAX) {
             return null;
         }
         adminInFlight++;
-        return new AdminExchange(this, context);
+        return new AdminExchange(this, context, answered);
     }
 
     void onAdminAnswered(final AdminExchange exchange) {

@@ -54,6 +54,9 @@ public final class ClientGateway implements RequestSource {
     private static final int PORT_MAX = 65_535;
     /** Room for terms that is kept for clients to be told that there is none: a few of them at once. */
     private static final long ROOM_BYTES_MIN = 24L << 20;
+    /** The last quarter of the connections is not for a client that has eight auxiliary ones. Older clients open one for each watch. */
+    private static final int RESERVED_SHARE = 4;
+    private static final int AUXILIARY_SHARE = 8;
     private static final int MIB_SHIFT = 20;
 
     /*
@@ -363,6 +366,11 @@ public final class ClientGateway implements RequestSource {
             client.close(CloseReason.FULL,
                 "member " + settings.memberId() + " serves " + settings.connectionsMax() + " clients already: close one, or raise clients.max",
                 nowNs);
+        } else if (client.isAuxiliary() && count > settings.connectionsMax() - settings.connectionsMax() / RESERVED_SHARE &&
+            clients.stream().filter(other -> other.isAuxiliary() && other.source().equals(client.source())).count() > AUXILIARY_SHARE) {
+            onRefused();
+            client.close(CloseReason.FULL, "member " + settings.memberId() + " keeps its remaining connections for other clients: " +
+                "upgrade this client so that its watches share connections, make fewer requests at once, or raise clients.max", nowNs);
         }
     }
 
@@ -498,17 +506,14 @@ public final class ClientGateway implements RequestSource {
             client.close(CloseReason.VIOLATION, "this member answers no administrative requests", nowNs);
             return;
         }
-        final AdminExchange exchange = message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(message.context);
+        final AdminExchange exchange =
+            message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(message.context, answered);
         if (exchange == null) {
             violated(client, "an administrative request is too long, or one too many");
             return;
         }
         try {
-            handler.onRequest(message.body, 0, message.body.capacity(), payload -> {
-                if (exchange.answer(payload)) {
-                    answered.add(exchange);
-                }
-            });
+            handler.onRequest(message.body, 0, message.body.capacity(), exchange);
         } catch (final OutOfMemoryError ex) {
             // Where the system gives no more threads, say: nobody else lacks anything.
             failed(client, ex);

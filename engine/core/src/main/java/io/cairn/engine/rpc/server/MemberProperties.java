@@ -27,10 +27,6 @@ public final class MemberProperties implements Supplier<Map<String, String>> {
     private final PipelineCounts counts;
     private final PipelinePositions positions;
 
-    public MemberProperties(final NodeStorage storage, final EffectiveConfiguration configuration, final PipelineCounts counts) {
-        this(storage, configuration, counts, null);
-    }
-
     public MemberProperties(
         final NodeStorage storage, final EffectiveConfiguration configuration, final PipelineCounts counts, final PipelinePositions positions) {
         this.positions = positions;
@@ -43,9 +39,7 @@ public final class MemberProperties implements Supplier<Map<String, String>> {
     public Map<String, String> get() {
         final Map<String, String> properties = new TreeMap<>();
         properties.put(AdminReply.MACHINE, storage.machineName());
-        if (positions != null) {
-            properties.put(AdminReply.MACHINE_VERSION, Long.toString(positions.machineVersion.get()));
-        }
+        properties.put(AdminReply.MACHINE_VERSION, Long.toString(positions.machineVersion.get()));
         properties.put(AdminReply.MACHINE_VERSION_SUPPORTED, Integer.toString(storage.state().machine().version()));
         properties.put(AdminReply.STATE_BYTES, Long.toString(counts.livePages.get() * storage.state().tables().arena().pageSize()));
         for (final ConfigKey key : ConfigKeys.all()) {

@@ -23,13 +23,14 @@ import java.util.function.Supplier;
  * Holds versions for clients of other processes, and answers what they ask of them. A thread does it that is there while there is something to do
  * or to hold, so that no reader takes time from the threads that commit.
  *
- * <p>A version keeps pages from being used again. There are {@value #VERSIONS_MAX} at most, and one that nobody asks for {@value #IDLE_S} seconds is
- * let go: a client that lives asks before that.
+ * <p>A version keeps pages from being used again. There are {@value #VERSIONS_MAX} at most, {@value #CLIENT_VERSIONS_MAX} for each client.
+ * One that nobody asks for {@value #IDLE_S} seconds is let go: a client that lives asks before that.
  *
  * <p>Thread safe; the versions belong to the thread.
  */
 public final class VersionService implements AutoCloseable {
-    private static final int VERSIONS_MAX = 32;
+    private static final int VERSIONS_MAX = 128;
+    private static final int CLIENT_VERSIONS_MAX = 32;
     private static final long IDLE_S = 60;
     private static final int QUESTIONS_MAX = 1_024;
     private static final long CATCH_UP_NS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -64,9 +65,11 @@ public final class VersionService implements AutoCloseable {
     /** A version, and when somebody asked for it last. */
     private static final class Held {
         private final Version version;
+        private final String client;
         private long askedNs = System.nanoTime();
 
-        Held(final Version version) {
+        Held(final Version version, final String client) {
+            this.client = client;
             this.version = version;
         }
     }
@@ -75,31 +78,36 @@ public final class VersionService implements AutoCloseable {
      * Answer, soon.
      *
      * @param request of a client; null where its bytes were none.
+     * @param client  tells it from other clients.
      * @param answer  called once, on any thread.
      */
-    public void ask(final VersionRequest request, final Consumer<byte[]> answer) {
+    public void ask(final VersionRequest request, final String client, final Consumer<byte[]> answer) {
         if (request == null || executor.getQueue().size() > QUESTIONS_MAX) {
             answer.accept(VersionReply.without(VersionReply.ELSEWHERE, request == null ? "malformed request" : "too many requests").encode());
             return;
         }
         try {
-            executor.execute(() -> answer.accept(reply(request).encode()));
+            executor.execute(() -> answer.accept(reply(request, client).encode()));
         } catch (final RejectedExecutionException ex) {
             answer.accept(VersionReply.without(VersionReply.ELSEWHERE, "member is shutting down").encode());
         }
     }
 
-    private VersionReply reply(final VersionRequest request) {
+    private VersionReply reply(final VersionRequest request, final String client) {
         try {
             long id = request.versionId();
             if (id == 0) {
+                if (versions.values().stream().filter(held -> held.client.equals(client)).count() >= CLIENT_VERSIONS_MAX) {
+                    return VersionReply.without(VersionReply.ELSEWHERE,
+                        "this client has " + CLIENT_VERSIONS_MAX + " iterators open at this member, which is the limit: close some");
+                }
                 if (versions.size() >= VERSIONS_MAX || !catchesUp(request.leastIndex())) {
                     return VersionReply.without(VersionReply.ELSEWHERE, "this member holds " + versions.size() +
                         " versions for readers, and has applied entry " + appliedIndex.getAsLong());
                 }
                 id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
                 versions.put(id, new Held(
-                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.leastIndex()) : new ViewVersion(views.get())));
+                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.leastIndex()) : new ViewVersion(views.get()), client));
                 awaitEnd(id);
             }
             final Held held = request.isLast() ? versions.remove(id) : versions.get(id);

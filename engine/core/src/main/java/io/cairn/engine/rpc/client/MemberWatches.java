@@ -1,0 +1,232 @@
+package io.cairn.engine.rpc.client;
+
+import io.cairn.engine.rpc.protocol.ChangesReply;
+import io.cairn.engine.rpc.protocol.ChangesRequest;
+import io.cairn.engine.rpc.protocol.KeyFilter;
+import org.agrona.DirectBuffer;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * The watches of one client that read from one member, however many, on two connections. Those that are up to date share one long poll. The others
+ * take turns on the second connection, where watches at nearby indices share a request too. So a watch that is slow or far behind never delays one
+ * that is up to date, and the member reads each new entry once for each client. Owner: the client's thread.
+ *
+ * <p>A watch that has just caught up is not in the long poll that is outstanding. Until the next one, short polls on the second connection serve it.
+ */
+final class MemberWatches {
+    private static final int TAIL_WAIT_MS = 500;
+    private static final int JOINING_WAIT_MS = 20;
+    private static final long REPLY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
+    /** A catch-up request includes the watches that are at most this many entries ahead. */
+    private static final long SHARED_ENTRIES = 4_096;
+
+    private final RemoteAgent agent;
+    private final Watches watches;
+    private final String target;
+    private final Request tail = new Request(SharedChannel.Purpose.TAIL);
+    private final Request catchUp = new Request(SharedChannel.Purpose.CATCH_UP);
+    /** The history in which the member has accepted a filter, which shows that its commands have keys; 0 for none. */
+    private long keyedHistoryId;
+    private long turn;
+    private boolean hasWatches = true;
+
+    MemberWatches(final RemoteAgent agent, final Watches watches, final String target) {
+        this.agent = agent;
+        this.watches = watches;
+        this.target = target;
+    }
+
+    String target() {
+        return target;
+    }
+
+    boolean isUnused() {
+        return !hasWatches && tail.group == null && catchUp.group == null;
+    }
+
+    /** Begins the requests that are due. */
+    void schedule(final long nowNs) {
+        final List<ChangeFeed> feeds = watches.of(this);
+        hasWatches = !feeds.isEmpty();
+        if (tail.group == null) {
+            final List<ChangeFeed> current = feeds.stream().filter(feed -> feed.isCaughtUp && feed.hasRoom()).toList();
+            if (!current.isEmpty()) {
+                current.forEach(feed -> feed.isInTail = true);
+                tail.begin(current, TAIL_WAIT_MS, nowNs);
+            }
+        }
+        if (catchUp.group == null) {
+            final List<ChangeFeed> others = feeds.stream().filter(feed -> feed.isStarted() && !feed.isInTail && feed.hasRoom()).toList();
+            if (!others.isEmpty()) {
+                catchUp.begin(nextGroup(others), others.stream().allMatch(feed -> feed.isCaughtUp) ? JOINING_WAIT_MS : 0, nowNs);
+            } else if (feeds.stream().anyMatch(feed -> feed.historyId() == 0)) {
+                // A watch that has not been polled yet belongs to the history in which it was subscribed.
+                catchUp.begin(List.of(), 0, nowNs);
+            }
+        }
+    }
+
+    /** @return the watch that has waited longest, and those that can share its request. */
+    private List<ChangeFeed> nextGroup(final List<ChangeFeed> feeds) {
+        final ChangeFeed first = Collections.min(feeds, Comparator.<ChangeFeed>comparingLong(feed -> feed.turn).thenComparing(ChangeFeed::nextIndex));
+        final List<ChangeFeed> group = !mayShare(first) ? List.of(first) : feeds.stream()
+            .filter(feed -> mayShare(feed) && feed.nextIndex() >= first.nextIndex() && feed.nextIndex() - first.nextIndex() <= SHARED_ENTRIES)
+            .toList();
+        turn++;
+        // One that is ahead may gain nothing from this request, so it keeps its place in the queue.
+        group.stream().filter(feed -> feed.nextIndex() == first.nextIndex()).forEach(feed -> feed.turn = turn);
+        return group;
+    }
+
+    private boolean mayShare(final ChangeFeed feed) {
+        return !feed.isAlone && (!feed.filter().isSelective() ||
+            keyedHistoryId != 0 && (feed.historyId() == 0 || feed.historyId() == keyedHistoryId));
+    }
+
+    /** Hands a part of the replies to the watches. @return amount of work done. */
+    int deliver() {
+        return tail.deliver() + catchUp.deliver();
+    }
+
+    /** Moves the watches that must not read from this member away. */
+    private void checkHistory(final MemberConnection connection, final long nowNs) {
+        final long historyId = connection.historyId();
+        keyedHistoryId = keyedHistoryId == historyId ? historyId : 0;
+        for (final ChangeFeed feed : watches.of(this)) {
+            if (agent.survey().admits(connection)) {
+                feed.bind(historyId);
+            }
+            if (historyId == 0) {
+                watches.skip(feed, null, nowNs);
+            } else if (feed.historyId() == 0 && agent.survey().isPending(nowNs)) {
+                watches.postpone(feed, nowNs);
+            } else if (feed.historyId() == 0) {
+                watches.skip(feed, agent.conflict() == null ? null : refused(agent.conflict()), nowNs);
+            } else if (feed.historyId() != historyId && feed.isStarted()) {
+                feed.onOtherHistory(historyId);
+                watches.skip(feed, refused(""), nowNs);
+            }
+        }
+    }
+
+    private static ChangesReply refused(final String reason) {
+        return ChangesReply.without(ChangesReply.REFUSED, 0, reason);
+    }
+
+    /** The request of one connection, from its turn there until its reply is delivered. */
+    private final class Request implements SharedChannel.Caller {
+        private final SharedChannel.Purpose purpose;
+        /** Null between two requests. */
+        private List<ChangeFeed> group;
+        private int waitMs;
+        /** Null until it is sent. */
+        private ChangesRequest sent;
+        private long historyId;
+        private boolean isShared;
+        private ReplyDelivery delivery;
+
+        Request(final SharedChannel.Purpose purpose) {
+            this.purpose = purpose;
+        }
+
+        void begin(final List<ChangeFeed> feeds, final int longestWaitMs, final long nowNs) {
+            group = feeds;
+            waitMs = longestWaitMs;
+            agent.channels().enqueue(target, purpose, this, nowNs);
+        }
+
+        private List<ChangeFeed> present() {
+            return group.stream().filter(feed -> feed.member == MemberWatches.this && !feed.isDone()).toList();
+        }
+
+        @Override
+        public byte[] request(final MemberConnection connection, final long nowNs) {
+            checkHistory(connection, nowNs);
+            group = present();
+            if (group.isEmpty() || group.size() > 1 && !group.stream().allMatch(MemberWatches.this::mayShare)) {
+                group.forEach(feed -> feed.isCaughtUp &= mayShare(feed));
+                end();
+                return null;
+            }
+            final long fromIndex = group.stream().mapToLong(ChangeFeed::nextIndex).min().orElseThrow();
+            final boolean wantsDetails = group.stream().anyMatch(ChangeFeed::wantsDetails);
+            final Set<KeyFilter> filters = group.stream().map(ChangeFeed::filter).collect(Collectors.toSet());
+            isShared = filters.size() > 1 || group.stream().anyMatch(feed -> feed.nextIndex() != fromIndex || feed.wantsDetails() != wantsDetails);
+            historyId = connection.historyId();
+            final int flags = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LAG | (wantsDetails ? ChangesRequest.DETAILS : 0);
+            sent = ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.messageBytesMax());
+            return sent.encode();
+        }
+
+        @Override
+        public long replyTimeoutNs() {
+            return REPLY_TIMEOUT_NS;
+        }
+
+        @Override
+        public void onReply(final DirectBuffer bytes, final long nowNs) {
+            final ChangesReply reply = ChangesReply.decode(bytes);
+            if (reply == null) {
+                fail(refused("member " + target + " runs a version that does not support watching; upgrade it"), nowNs);
+            } else if (reply.code() != ChangesReply.OK) {
+                fail(reply.code() == ChangesReply.ELSEWHERE ? null : reply, nowNs);
+            } else if (sent.has(ChangesRequest.DETAILS) && !reply.hasDetails()) {
+                fail(refused("member " + target + " runs a release that does not report expired keys; upgrade it"), nowNs);
+            } else {
+                keyedHistoryId = sent.isSelective() ? historyId : keyedHistoryId;
+                watches.onServed(target);
+                delivery = new ReplyDelivery(reply, sent.fromIndex(), present());
+            }
+        }
+
+        /** A refusal counts against a watch only if the request was exactly what that watch would have sent alone. */
+        private void fail(final ChangesReply why, final long nowNs) {
+            final boolean isAboutMember = why == null || why.code() == ChangesReply.LAGGING;
+            for (final ChangeFeed feed : present()) {
+                if (isAboutMember || !isShared && feed.nextIndex() == sent.fromIndex()) {
+                    watches.skip(feed, why, nowNs);
+                } else {
+                    feed.isAlone = true;
+                    feed.isCaughtUp = false;
+                }
+            }
+            end();
+        }
+
+        @Override
+        public void onLost(final String reason, final boolean isRejected, final long nowNs) {
+            if (isRejected && sent != null) {
+                fail(refused(reason), nowNs);
+            } else {
+                watches.of(MemberWatches.this).forEach(feed -> watches.skip(feed, isRejected ? refused(reason) : null, nowNs));
+                end();
+            }
+        }
+
+        int deliver() {
+            if (delivery == null) {
+                return 0;
+            }
+            if (delivery.advance()) {
+                end();
+            }
+            return 1;
+        }
+
+        private void end() {
+            if (this == tail) {
+                group.stream().filter(feed -> feed.member == MemberWatches.this).forEach(feed -> feed.isInTail = false);
+            }
+            group = null;
+            sent = null;
+            delivery = null;
+            watches.onRequestEnded();
+        }
+    }
+}

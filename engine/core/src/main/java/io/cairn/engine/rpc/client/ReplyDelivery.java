@@ -1,0 +1,112 @@
+package io.cairn.engine.rpc.client;
+
+import io.cairn.engine.rpc.protocol.ChangesReply;
+import io.cairn.fsm.Bytes;
+import io.cairn.fsm.CommandChanges;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Hands the entries of one reply to the watches that shared its request, each what its own filter selects. It works in slices, because the same
+ * thread carries the client's commands. Owner: the client's thread.
+ */
+final class ReplyDelivery {
+    /** Entries times watches in one slice. */
+    private static final int SLICE = 1 << 13;
+    /** A member ends a reply early only if it is longer than this, or has passed more entries. */
+    private static final int SHORT_REPLY_BYTES = 64 << 10;
+    private static final int SHORT_REPLY_ENTRIES = 200;
+
+    private final ChangesReply reply;
+    private final boolean isShort;
+    /** Null in place of a watch whose buffer has filled. */
+    private final ChangeFeed[] feeds;
+    private final boolean isAnySelective;
+    private final boolean[] byCommand;
+    private final boolean[] byDetails;
+    private final CommandChanges operations = new CommandChanges();
+    private final Bytes bytes = new Bytes();
+    private int at;
+
+    /** @param group of watches, none of which is before {@code fromIndex}. */
+    ReplyDelivery(final ChangesReply reply, final long fromIndex, final List<ChangeFeed> group) {
+        this.reply = reply;
+        isShort = reply.entries().capacity() < SHORT_REPLY_BYTES && reply.nextIndex() - fromIndex < SHORT_REPLY_ENTRIES;
+        feeds = group.toArray(new ChangeFeed[0]);
+        isAnySelective = group.stream().anyMatch(feed -> feed.filter().isSelective());
+        byCommand = new boolean[feeds.length];
+        byDetails = new boolean[feeds.length];
+        group.forEach(ChangeFeed::onServed);
+    }
+
+    /** Delivers one slice. @return true after the last. */
+    boolean advance() {
+        for (int count = 0; count < SLICE && at < reply.entries().capacity(); count += 1 + feeds.length) {
+            deliver(nextEntry());
+        }
+        final boolean isDone = at == reply.entries().capacity();
+        for (final ChangeFeed feed : feeds) {
+            if (feed != null && isDone) {
+                feed.advance(reply.nextIndex());
+                feed.isCaughtUp |= isShort && feed.member != null && !feed.isAlone;
+            }
+            if (feed != null) {
+                feed.wakeReader();
+            }
+        }
+        return isDone;
+    }
+
+    /** The details of an index precede its command. */
+    private WatchedEntry nextEntry() {
+        ChangesReply.Entry entry = reply.entry(at);
+        byte[] details = null;
+        if (entry.term() == ChangesReply.Entry.DETAILS_TERM) {
+            details = copy(entry);
+            final ChangesReply.Entry next = reply.entry(entry.end());
+            entry = next != null && next.index() == entry.index() ? next : entry;
+        }
+        at = entry.end();
+        final byte[] command = entry.term() == ChangesReply.Entry.DETAILS_TERM ? null : copy(entry);
+        return new WatchedEntry(entry.index(), entry.term(), entry.timestampMs(), entry.sessionId(), entry.serial(), details, command);
+    }
+
+    private byte[] copy(final ChangesReply.Entry entry) {
+        final byte[] copy = new byte[entry.commandLength()];
+        reply.entries().getBytes(entry.commandOffset(), copy);
+        return copy;
+    }
+
+    /** Selects as the member does for a single watch: see {@code ChangesWriter}. */
+    private void deliver(final WatchedEntry entry) {
+        if (isAnySelective) {
+            select(entry.command() == null ? null : operations.wrap(new UnsafeBuffer(entry.command()), 0, entry.command().length), byCommand);
+            select(entry.details() == null ? null :
+                operations.wrap(bytes.clear(), new Bytes().wrap(new UnsafeBuffer(entry.details()), 0, entry.details().length)), byDetails);
+        }
+        for (int i = 0; i < feeds.length; i++) {
+            final ChangeFeed feed = feeds[i];
+            if (feed == null) {
+                continue;
+            }
+            final boolean isAll = !feed.filter().isSelective();
+            final boolean hasCommand = entry.command() != null && (isAll || byCommand[i]);
+            final boolean hasDetails = entry.details() != null && (isAll || byDetails[i]) && feed.wantsDetails();
+            if ((hasCommand || hasDetails) && !feed.offer(hasCommand ? entry : entry.withoutCommand())) {
+                feed.wakeReader();
+                feeds[i] = null;
+            }
+        }
+    }
+
+    private void select(final CommandChanges each, final boolean[] selected) {
+        Arrays.fill(selected, false);
+        while (each != null && each.next()) {
+            for (int i = 0; i < feeds.length; i++) {
+                selected[i] = selected[i] || feeds[i] != null && feeds[i].filter().matches(each);
+            }
+        }
+    }
+}

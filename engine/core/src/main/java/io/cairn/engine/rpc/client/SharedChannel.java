@@ -1,0 +1,137 @@
+package io.cairn.engine.rpc.client;
+
+import io.cairn.engine.rpc.protocol.AdminFrames;
+import io.cairn.engine.rpc.protocol.ClientMessage;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A connection to one member on which several callers take turns, one request at a time. Replies have no correlation id, so this works with members
+ * of every release. It connects when there is a caller, and disconnects when there has been none for a while. Owner: the client's thread.
+ */
+final class SharedChannel {
+    /** Longer than the interval at which an open iterator is kept alive. */
+    private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(15);
+
+    /** Requests that wait for different things get different connections. */
+    enum Purpose {
+        /** Long polls for the watches that are up to date. */
+        TAIL,
+        /** The other watches. */
+        CATCH_UP,
+        /** Iterators and backups. */
+        VERSIONS
+    }
+
+    /** Each turn ends with one call of {@link #onReply} or {@link #onLost}, or with a null {@link #request}. */
+    interface Caller {
+        /** @return the request, now that it is this caller's turn on an open connection; null for none. */
+        byte[] request(MemberConnection connection, long nowNs);
+
+        long replyTimeoutNs();
+
+        void onReply(DirectBuffer reply, long nowNs);
+
+        /** @param isRejected whether the same request would fail again. */
+        void onLost(String reason, boolean isRejected, long nowNs);
+    }
+
+    private final String target;
+    private final Purpose purpose;
+    private final AdminChannel<DirectBuffer> channel;
+    private final Deque<Caller> waiting = new ArrayDeque<>();
+    private Caller current;
+    /** Of the current caller, until the connection has taken it. */
+    private byte[] unsent;
+    private boolean wasOpen;
+    private long usedNs;
+
+    SharedChannel(final RemoteAgent agent, final String target, final Purpose purpose) {
+        this.target = target;
+        this.purpose = purpose;
+        channel = new AdminChannel<>(agent, target, ClientMessage.TO_ENGINE, body -> new UnsafeBuffer(AdminFrames.copy(body, body.capacity())));
+    }
+
+    boolean isFor(final String member, final Purpose use) {
+        return purpose == use && target.equals(member);
+    }
+
+    void enqueue(final Caller caller, final long nowNs) {
+        waiting.add(caller);
+        usedNs = current == null ? nowNs : usedNs;
+    }
+
+    int doWork(final long nowNs) {
+        if (channel.connection() == null && waiting.isEmpty()) {
+            return 0;
+        }
+        try {
+            return exchange(nowNs);
+        } catch (final RuntimeException ex) {
+            // An invalid target must not stop the thread that serves the others.
+            lose("member " + target + " cannot be reached: " + ex.getMessage(), true, nowNs);
+            return 1;
+        }
+    }
+
+    private int exchange(final long nowNs) {
+        int work = channel.doWork(nowNs);
+        wasOpen |= channel.isOpen();
+        final DirectBuffer reply = channel.takeReply();
+        if (reply != null && current != null) {
+            endTurn(nowNs).onReply(reply, nowNs);
+        }
+        if (channel.isClosed()) {
+            lose(channel.connection().explanation(), channel.isRejected(), nowNs);
+            return work + 1;
+        }
+        if (current != null && nowNs - usedNs > current.replyTimeoutNs()) {
+            lose("member " + target + " is too slow", false, nowNs);
+            return work + 1;
+        }
+        if (current == null && channel.isOpen() && !waiting.isEmpty()) {
+            current = waiting.remove();
+            usedNs = nowNs;
+            unsent = current.request(channel.connection(), nowNs);
+            current = unsent == null ? null : current;
+            work++;
+        }
+        if (unsent != null && channel.send(unsent)) {
+            unsent = null;
+        }
+        return work;
+    }
+
+    private Caller endTurn(final long nowNs) {
+        final Caller caller = current;
+        current = null;
+        unsent = null;
+        usedNs = nowNs;
+        return caller;
+    }
+
+    /** A connection that was open may have ended because of one request, so the callers that still wait get a new one. */
+    void lose(final String reason, final boolean isRejected, final long nowNs) {
+        channel.leave(nowNs);
+        final int failedCount = wasOpen ? 0 : waiting.size();
+        wasOpen = false;
+        if (current != null) {
+            endTurn(nowNs).onLost(reason, isRejected, nowNs);
+        }
+        for (int i = 0; i < failedCount; i++) {
+            waiting.remove().onLost(reason, isRejected, nowNs);
+        }
+    }
+
+    boolean isIdle(final long nowNs) {
+        return current == null && waiting.isEmpty() && nowNs - usedNs > IDLE_NS;
+    }
+
+    void close() {
+        channel.close();
+    }
+}

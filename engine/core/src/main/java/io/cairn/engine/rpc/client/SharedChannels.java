@@ -1,0 +1,48 @@
+package io.cairn.engine.rpc.client;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The connections that a client's watches and iterators share: at most one for each member and purpose. Owner: the client's thread. */
+final class SharedChannels {
+    private final RemoteAgent agent;
+    private final List<SharedChannel> channels = new ArrayList<>();
+
+    SharedChannels(final RemoteAgent agent) {
+        this.agent = agent;
+    }
+
+    void enqueue(final String target, final SharedChannel.Purpose purpose, final SharedChannel.Caller caller, final long nowNs) {
+        for (final SharedChannel channel : channels) {
+            if (channel.isFor(target, purpose)) {
+                channel.enqueue(caller, nowNs);
+                return;
+            }
+        }
+        final SharedChannel channel = new SharedChannel(agent, target, purpose);
+        channels.add(channel);
+        channel.enqueue(caller, nowNs);
+    }
+
+    int doWork(final long nowNs) {
+        int work = 0;
+        for (int i = channels.size() - 1; i >= 0; i--) {
+            work += channels.get(i).doWork(nowNs);
+            if (channels.get(i).isIdle(nowNs)) {
+                channels.remove(i).close();
+            }
+        }
+        return work;
+    }
+
+    void onNetworkLost(final long nowNs) {
+        for (int i = channels.size() - 1; i >= 0; i--) {
+            channels.get(i).lose("the network of this client was restarted", false, nowNs);
+        }
+    }
+
+    void close() {
+        channels.forEach(SharedChannel::close);
+        channels.clear();
+    }
+}

@@ -1,0 +1,21 @@
+package io.cairn.engine.rpc.client;
+
+/**
+ * A log entry as watches receive it. It is copied out of the reply once and shared by all watches that select it, so a slow watch does not keep the
+ * whole reply alive.
+ *
+ * @param details null if the entry has none, or they were not requested.
+ * @param command null if the entry has none that took effect.
+ */
+record WatchedEntry(long index, long term, long timestampMs, long sessionId, long serial, byte[] details, byte[] command) {
+    /** About what the objects take on the heap. */
+    private static final int OVERHEAD_BYTES = 128;
+
+    WatchedEntry withoutCommand() {
+        return new WatchedEntry(index, term, timestampMs, sessionId, serial, details, null);
+    }
+
+    long sizeBytes() {
+        return OVERHEAD_BYTES + (details == null ? 0 : details.length) + (command == null ? 0 : command.length);
+    }
+}

@@ -1,0 +1,143 @@
+package io.cairn.engine.rpc.client;
+
+import io.cairn.engine.rpc.protocol.ChangesReply;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * All watches of one client. It assigns each to a member, moves it when that member cannot serve it, and divides the buffer memory among them. Owner:
+ * the client's thread.
+ */
+final class Watches {
+    private static final long TOTAL_BUFFER_BYTES = 32 << 20;
+    private static final long BUFFER_BYTES_MAX = 2 << 20;
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long ROUND_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final RemoteAgent agent;
+    private final long timeoutNs;
+    private final List<ChangeFeed> feeds = new ArrayList<>();
+    private final List<MemberWatches> members = new ArrayList<>();
+    private final Queue<ChangeFeed> moving = new PriorityQueue<>((first, second) -> Long.signum(first.moveNs - second.moveNs));
+    /** New watches begin at the member that last served one. */
+    private String servingTarget;
+    private volatile long bufferBytes = BUFFER_BYTES_MAX;
+    private volatile boolean isChanged;
+    private volatile Thread thread;
+
+    /** @param timeoutNs how long a watch waits for a member that is up to date. */
+    Watches(final RemoteAgent agent, final long timeoutNs) {
+        this.agent = agent;
+        this.timeoutNs = timeoutNs;
+    }
+
+    /** Any thread: a watch was started or ended, or has room again. */
+    void wake() {
+        isChanged = true;
+        agent.signal();
+    }
+
+    /** Any thread: @return how much one watch may buffer. Its last entry may exceed that. */
+    long bufferBytes() {
+        return bufferBytes;
+    }
+
+    /** Any thread. */
+    boolean isRunByAnotherThread() {
+        return thread != null && thread != Thread.currentThread();
+    }
+
+    void add(final ChangeFeed feed) {
+        feeds.add(feed);
+        assign(feed, servingTarget != null && agent.targets().contains(servingTarget) ? servingTarget : agent.targets().get(0));
+    }
+
+    private void assign(final ChangeFeed feed, final String target) {
+        feed.member = members.stream().filter(member -> member.target().equals(target)).findFirst().orElse(null);
+        if (feed.member == null) {
+            feed.member = new MemberWatches(agent, this, target);
+            members.add(feed.member);
+        }
+        isChanged = true;
+    }
+
+    int doWork(final long nowNs) {
+        if (members.isEmpty() && feeds.isEmpty()) {
+            return 0;
+        }
+        if (thread != Thread.currentThread()) {
+            thread = Thread.currentThread();
+        }
+        while (!moving.isEmpty() && nowNs - moving.peek().moveNs >= 0) {
+            final ChangeFeed feed = moving.remove();
+            assign(feed, feed.target);
+        }
+        int work = 0;
+        for (int i = 0; i < members.size(); i++) {
+            work += members.get(i).deliver();
+        }
+        if (isChanged) {
+            isChanged = false;
+            schedule(nowNs);
+            work++;
+        }
+        return work;
+    }
+
+    private void schedule(final long nowNs) {
+        feeds.removeIf(ChangeFeed::isDone);
+        bufferBytes = Math.max(1, Math.min(BUFFER_BYTES_MAX, TOTAL_BUFFER_BYTES / Math.max(1, feeds.size())));
+        members.forEach(member -> member.schedule(nowNs));
+        members.removeIf(MemberWatches::isUnused);
+    }
+
+    /** @return the watches that read from this member now. */
+    List<ChangeFeed> of(final MemberWatches member) {
+        return feeds.stream().filter(feed -> feed.member == member && !feed.isDone()).toList();
+    }
+
+    /** A request has ended, so the next one is due. */
+    void onRequestEnded() {
+        isChanged = true;
+    }
+
+    void onServed(final String target) {
+        servingTarget = target;
+    }
+
+    /** Moves a watch to the next member. @param why as for {@link ChangeFeed#skip}. */
+    void skip(final ChangeFeed feed, final ChangesReply why, final long nowNs) {
+        final List<String> targets = agent.targets();
+        final String failed = feed.member.target();
+        final boolean isAll = feed.skip(failed, why, targets, timeoutNs, nowNs);
+        move(feed, targets.get((targets.indexOf(failed) + 1) % targets.size()), nowNs + (isAll ? ROUND_PAUSE_NS : PAUSE_NS));
+    }
+
+    /** Tries the same member again after a pause. */
+    void postpone(final ChangeFeed feed, final long nowNs) {
+        move(feed, feed.member.target(), nowNs + PAUSE_NS);
+    }
+
+    private void move(final ChangeFeed feed, final String target, final long moveNs) {
+        feed.member = null;
+        feed.target = target;
+        feed.moveNs = moveNs;
+        feed.isCaughtUp = false;
+        feed.isInTail = false;
+        isChanged = true;
+        if (!feed.isDone()) {
+            moving.add(feed);
+        }
+    }
+
+    /** Allocates nothing. */
+    void close() {
+        for (int i = 0; i < feeds.size(); i++) {
+            feeds.get(i).close();
+        }
+    }
+}

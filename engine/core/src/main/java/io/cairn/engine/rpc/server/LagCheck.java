@@ -1,0 +1,64 @@
+package io.cairn.engine.rpc.server;
+
+import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Finds out whether this member keeps up with its cluster, for watches that wait at the end of its log. A follower cannot tell from its own commit
+ * index, which stops with its log, so it asks the leader for a read index and sees whether it applies that in time. It does so only while watches
+ * ask. Owner: the Sequencer's thread.
+ */
+final class LagCheck {
+    private static final long LAG_MAX_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** After this long without a watch, an unfinished check says nothing about the present. */
+    private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(15);
+
+    private final PipelinePositions positions;
+    private boolean isChecking;
+    private long beganNs;
+    private long askedNs;
+    /** Positive while a read index is awaited. */
+    private long ticket;
+    /** The read index; -1 until it is known. */
+    private long requiredIndex;
+
+    LagCheck(final PipelinePositions positions, final long nowNs) {
+        this.positions = positions;
+        beganNs = nowNs - INTERVAL_NS;
+    }
+
+    /**
+     * @param beginRead takes a ticket for a read index; not positive if that is impossible now.
+     * @return how far this member is behind and why, in one line; null if it keeps up or knows no leader.
+     */
+    String lag(final MemberStatus status, final LongSupplier beginRead, final long nowNs) {
+        isChecking &= status.leader() >= 0 && nowNs - askedNs < IDLE_NS;
+        askedNs = nowNs;
+        if (isChecking && ticket > 0 && positions.readConfirmed.get() >= ticket) {
+            ticket = 0;
+            requiredIndex = positions.readIndex.get();
+        }
+        if (isChecking && requiredIndex >= 0 && status.appliedIndex() >= requiredIndex) {
+            isChecking = false;
+        }
+        if (!isChecking && status.leader() >= 0 && nowNs - beganNs >= INTERVAL_NS) {
+            isChecking = true;
+            beganNs = nowNs;
+            ticket = 0;
+            requiredIndex = -1;
+        }
+        if (isChecking && requiredIndex < 0 && ticket <= positions.readAborted.get()) {
+            ticket = beginRead.getAsLong();
+        }
+        if (!isChecking || nowNs - beganNs < LAG_MAX_NS) {
+            return null;
+        }
+        return "member " + status.id() + " has applied entry " + status.appliedIndex() +
+            (requiredIndex < 0 ? " and cannot confirm that it is the last one" : " of " + requiredIndex) +
+            (status.notice().isEmpty() ? "" : " (" + status.notice() + ")");
+    }
+}
