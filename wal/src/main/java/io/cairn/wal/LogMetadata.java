@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
  *   24 generation | 32 firstIndex | 40 floor | 48 cutIndex (-1: none) | 56 resetIndex (-1: none) | 64 resetTerm | 72 resetChain i32
  *   76 use i32 (0: in use, 1: closed in order, 2: in use, and acknowledges before it forces) | 80 activeBase (-1: none yet)
  *   88 activeSegmentId | 96 segmentIdLimit | 104 bootId length i32 | 108 bootId, up to 64 bytes
- *   172 endLost i32 | 176 undecided {first i64 (0: none), last i64} x 4
+ *   172 endLost i32 | 176 undecided {first i64 (0: none), last i64} x 4 | 240 unverified i32
  * </pre>
  * Thread safe: fields are changed and stored under the monitor, the Syncer the only one to change any but {@code segmentIdLimit}.
  */
@@ -39,8 +39,9 @@ final class LogMetadata {
     private static final int END_LOST_OFFSET = 172;
     private static final int UNDECIDED_OFFSET = 176;
     private static final int UNDECIDED_MAX = 4;
+    private static final int UNVERIFIED_OFFSET = UNDECIDED_OFFSET + 16 * UNDECIDED_MAX;
     /** How many bytes of a copy have a meaning; the others before its CRC are zero. */
-    static final int USED_LENGTH = UNDECIDED_OFFSET + 16 * UNDECIDED_MAX;
+    static final int USED_LENGTH = UNVERIFIED_OFFSET + Integer.BYTES;
     private static final int SEGMENT_ID_BLOCK = 4096;
 
     private final StableFile file;
@@ -145,6 +146,9 @@ final class LogMetadata {
 
     /** The log is in use: stop claiming that it was closed in order. */
     synchronized void opened(final long floor, final String bootId, final boolean acknowledgesUnforced) {
+        if (wasUnforced()) {
+            record.putInt(UNVERIFIED_OFFSET, 1);
+        }
         record.putLong(FLOOR_OFFSET, floor);
         record.putInt(USE_OFFSET, acknowledgesUnforced ? IN_USE_UNFORCED : IN_USE);
         record.setMemory(BOOT_ID_OFFSET, 4 + BOOT_ID_LENGTH_MAX, (byte)0);
@@ -178,6 +182,18 @@ final class LogMetadata {
     synchronized void endLost(final boolean isLost) {
         if (isLost != isEndLost()) {
             record.putInt(END_LOST_OFFSET, isLost ? 1 : 0);
+            file.store(RECORD, record);
+        }
+    }
+
+    /** Set by the same write that overwrites the evidence of an unclean stop, so a clean close in between does not lose it. */
+    synchronized boolean isUnverified() {
+        return record.getInt(UNVERIFIED_OFFSET) != 0;
+    }
+
+    synchronized void verified() {
+        if (isUnverified()) {
+            record.putInt(UNVERIFIED_OFFSET, 0);
             file.store(RECORD, record);
         }
     }

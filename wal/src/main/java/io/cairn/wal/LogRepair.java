@@ -169,6 +169,21 @@ public final class LogRepair {
     }
 
     /**
+     * Whether the log stopped uncleanly while it acknowledged entries before their fsync. Such entries may be missing even without a reboot, for
+     * example if the volume was detached. Any thread.
+     *
+     * @return true from the opening that found so until {@link #verified()}.
+     */
+    public boolean isUnverified() {
+        return metadata.isUnverified();
+    }
+
+    /** Records that the log again holds everything that it may have acknowledged. Syncer. */
+    public void verified() {
+        metadata.verified();
+    }
+
+    /**
      * Puts the record of an entry back that is the first of a faulty range: verified by its payload's checksum and by the chain against both
      * neighbours, and forced before it counts as there. Syncer.
      *

@@ -52,6 +52,21 @@ class LogIncarnationTest {
         assertFalse(fixture.log.recovery().mayHaveForgotten());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldRememberAnUncleanStopWithoutFsyncsUntilTheLogIsVerified(final boolean acknowledgesUnforced) {
+        assertFalse(open(acknowledgesUnforced).repairs().isUnverified());
+        fixture.appendAll(1, 5, 1);
+        disk.processCrash();
+        assertEquals(acknowledgesUnforced, open(false).repairs().isUnverified());
+        fixture.log.close();
+        assertEquals(List.of(), WalVerifier.verify(disk, DIR).findings());
+        assertEquals(acknowledgesUnforced, open(false).repairs().isUnverified());
+        fixture.log.repairs().verified();
+        disk.processCrash();
+        assertFalse(open(false).repairs().isUnverified());
+    }
+
     @Test
     void shouldKeepItOverAPowerLossWhereWhatIsAcknowledgedIsForced() {
         final long drawn = open(false).incarnation();

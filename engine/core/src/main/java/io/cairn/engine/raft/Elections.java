@@ -23,6 +23,8 @@ final class Elections {
     private boolean forced;
     private long leaderHeardNs;
     private long granted;
+    private long unsure;
+    private long abstained;
     private boolean preVoting;
 
     Elections(final RaftState state, final Outbox outbox) {
@@ -97,7 +99,8 @@ final class Elections {
         state.role = Role.CANDIDATE;
         state.leaderId = RaftState.NONE;
         preVoting = true;
-        granted = 1L << state.selfId;
+        clearVotes();
+        count(state.selfId, state.isUnverified);
         for (long rest = voters(); rest != 0; rest &= rest - 1) {
             outbox.preVote(Long.numberOfTrailingZeros(rest), nextTerm());
         }
@@ -115,7 +118,7 @@ final class Elections {
         votedNs = state.nowNs;
         preVoting = false;
         forced = handedOver;
-        granted = 0;
+        clearVotes();
         if (!isAskingLater) {
             ask();
         }
@@ -139,6 +142,29 @@ final class Elections {
         }
     }
 
+    private void clearVotes() {
+        granted = 0;
+        unsure = 0;
+        abstained = 0;
+    }
+
+    /** @return true if the election is won. */
+    private boolean count(final int voter, final boolean isUnsure) {
+        granted |= 1L << voter;
+        unsure = isUnsure ? unsure | 1L << voter : unsure & ~(1L << voter);
+        return Quorum.isElected(state.membership, granted, unsure, abstained);
+    }
+
+    /** @return true if the abstention completes the current round, of PreVote or of votes. */
+    boolean onAbstention(final Message message) {
+        final boolean isPreVote = message.type == Message.PRE_VOTE_RESPONSE;
+        if (state.role != Role.CANDIDATE || isPreVote != preVoting || message.logTerm != (preVoting ? nextTerm() : state.term)) {
+            return false;
+        }
+        abstained |= 1L << message.from;
+        return Quorum.isElected(state.membership, granted, unsure, abstained);
+    }
+
     private long voters() {
         return (state.membership.voters() | state.membership.outgoing()) & ~(1L << state.selfId);
     }
@@ -152,8 +178,7 @@ final class Elections {
 
     /** One's own vote is stored, and counts. @return true when it decides. */
     boolean onOwnVoteStored() {
-        granted |= 1L << state.selfId;
-        if (Quorum.isWon(state.membership, granted)) {
+        if (count(state.selfId, state.isUnverified)) {
             return true;
         }
         if (isAskingLater) {
@@ -177,7 +202,7 @@ final class Elections {
         }
         final boolean grants =
             message.term > state.term && isCountedOnBy(message) && state.isUpToDate(message.logIndex, message.logTerm);
-        outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants);
+        outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants, isCountedOnBy(message) ? 0 : message.term);
     }
 
     /** @return true when the election is to be begun in earnest. */
@@ -185,8 +210,7 @@ final class Elections {
         if (!preVoting || state.role != Role.CANDIDATE || message.term != nextTerm()) {
             return false;
         }
-        granted |= 1L << message.from;
-        return Quorum.isWon(state.membership, granted);
+        return count(message.from, message.isUnsure);
     }
 
     /** @return true when the request is of a term that is to be entered first. */
@@ -205,7 +229,7 @@ final class Elections {
             state.promisePending = true;
             restartTimer();
         }
-        outbox.voteResponse(message.from, grants);
+        outbox.voteResponse(message.from, grants, isCountedOnBy(message) ? 0 : message.term);
     }
 
     /** @return true when the election is won. */
@@ -213,7 +237,6 @@ final class Elections {
         if (preVoting || state.role != Role.CANDIDATE || !message.isGranted) {
             return false;
         }
-        granted |= 1L << message.from;
-        return Quorum.isWon(state.membership, granted);
+        return count(message.from, message.isUnsure);
     }
 }

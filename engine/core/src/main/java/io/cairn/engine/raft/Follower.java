@@ -12,6 +12,8 @@ final class Follower {
     /** Highest index checked against the log of the present leader. What is committed is in every leader's log (§3.6.3). */
     private long matchedIndex;
     private long leaderCommit;
+    /** The highest commit index that the present leader has announced, whether or not this log matches. */
+    private long announcedCommit;
     /** Up to here the entries of the message under way match, once they are appended. */
     private long offeredIndex;
     private long appendFrom;
@@ -35,6 +37,7 @@ final class Follower {
     void onNewTerm() {
         matchedIndex = state.commitIndex;
         leaderCommit = 0;
+        announcedCommit = 0;
         offeredIndex = 0;
         heardRound = 0;
         toldIndex = 0;
@@ -46,6 +49,7 @@ final class Follower {
     /** @return the outcome, as {@link RaftCore#onMessage} gives it. */
     int onAppend(final Message message, final EntryTerms entries) {
         heardRound = Math.max(heardRound, message.readRound);
+        announcedCommit = Math.max(announcedCommit, message.commitIndex);
         final long previous = message.logIndex;
         if (!matches(previous, message.logTerm)) {
             final long hintIndex = state.lastIndexNotAbove(Math.min(previous, state.lastIndex), message.logTerm, state.commitIndex);
@@ -200,6 +204,10 @@ final class Follower {
 
     long acknowledgedIndex() {
         return Math.min(state.heldIndex, matchedIndex);
+    }
+
+    long announcedCommit() {
+        return announcedCommit;
     }
 
     long heardRound() {

@@ -15,6 +15,7 @@ final class Inbox {
     private final Leader leader;
     private final Roles roles;
     private final Repair repair;
+    private final LogVerification verification;
     private long refusedCount;
 
     Inbox(
@@ -34,6 +35,11 @@ final class Inbox {
         this.leader = leader;
         this.roles = roles;
         this.repair = repair;
+        verification = new LogVerification(state, outbox, follower, leader);
+    }
+
+    LogVerification verification() {
+        return verification;
     }
 
     /** @return the outcome, as {@link RaftCore#onMessage} gives it. */
@@ -43,6 +49,9 @@ final class Inbox {
         }
         if (follower.isBusy()) {
             return Outcome.BUSY;
+        }
+        if (message.isUnsure && !message.isGranted && (message.term <= state.term || isOfAnotherIncarnation(message))) {
+            return onAbstention(message);
         }
         if (isOfAnotherIncarnation(message)) {
             refusedCount++;
@@ -75,7 +84,7 @@ final class Inbox {
     /** A vote or an acknowledgement binds the directory that gave it: one that was lost and made anew has promised nothing. */
     private boolean isOfAnotherIncarnation(final Message message) {
         final boolean counts = switch (message.type) {
-            case Message.PRE_VOTE_RESPONSE, Message.VOTE_RESPONSE, Message.APPEND_RESPONSE, Message.APPEND_REJECTED -> true;
+            case Message.PRE_VOTE_RESPONSE, Message.VOTE_RESPONSE, Message.APPEND_RESPONSE, Message.APPEND_REJECTED, Message.VERIFY -> true;
             default -> false;
         };
         return counts && state.membership.incarnation(message.from) != message.fromIncarnation;
@@ -120,6 +129,8 @@ final class Inbox {
             case Message.READ -> onRead(message);
             case Message.READ_RESPONSE -> onReadResponse(message);
             case Message.TIMEOUT_NOW -> onTimeoutNow(message);
+            case Message.VERIFY -> verification.onRequest(message);
+            case Message.VERIFY_RESPONSE -> verification.onResponse(message);
             default -> Outcome.IGNORED;
         };
     }
@@ -218,6 +229,18 @@ final class Inbox {
                 roles.becomeLeader();
             }
         } else if (message.isGranted && elections.onPreVoteGranted(message)) {
+            elections.stand(false);
+        }
+        return Outcome.DONE;
+    }
+
+    private int onAbstention(final Message message) {
+        if (!elections.onAbstention(message)) {
+            return Outcome.IGNORED;
+        }
+        if (message.type == Message.VOTE_RESPONSE) {
+            roles.becomeLeader();
+        } else {
             elections.stand(false);
         }
         return Outcome.DONE;

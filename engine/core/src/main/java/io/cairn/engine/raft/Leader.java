@@ -150,7 +150,7 @@ final class Leader {
         }
         for (long rest = preferred & state.membership.voters(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (peers[id].caughtUp && peers[id].match == state.lastIndex) {
+            if (peers[id].caughtUp && peers[id].match == state.lastIndex && !peers[id].isUnfit) {
                 preferAtNs = state.nowNs + PREFER_INTERVAL * state.settings.electionTimeoutMaxNs();
                 transfer(id);
                 return;
@@ -176,6 +176,7 @@ final class Leader {
         if (message.logIndex > state.lastIndex) {
             return false;
         }
+        peer.isUnfit = message.isUnfit;
         peer.acknowledged(message.logIndex);
         if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
             // Whatever it was sent, or by whom: what it lacks is in the log.
@@ -193,6 +194,14 @@ final class Leader {
         if (peer.isFresh(message.refusedIndex)) {
             final long common = state.lastIndexNotAbove(message.logIndex, message.logTerm, peer.match);
             peer.probe(Math.min(message.refusedIndex, common + 1));
+        }
+    }
+
+    /** A peer has restarted. If it has lost entries that it acknowledged, they no longer count and are sent again. */
+    void onLogEndsAt(final int id, final long lastIndex) {
+        if (lastIndex < peers[id].match) {
+            match[id] = 0;
+            peers[id].reset(state.lastIndex, state.nowNs);
         }
     }
 
@@ -348,17 +357,41 @@ final class Leader {
         return !state.membership.isVoter(state.selfId) && state.configurationIndex <= state.commitIndex && isTermCommitted();
     }
 
-    /** @return the voter that was heard within the shortest election timeout and holds most of the log, or {@link RaftState#NONE}. */
+    /** @return the recently heard voter that holds most of the log, a fit one if possible, or {@link RaftState#NONE}. */
     int successor() {
-        int best = RaftState.NONE;
-        for (long rest = state.membership.voters() & ~(1L << state.selfId); rest != 0; rest &= rest - 1) {
+        final int fit = fitSuccessor();
+        return fit == RaftState.NONE ? longestLog(heardPeers()) : fit;
+    }
+
+    /** @return as {@link #successor}, but only a voter that is fit and not far behind. */
+    int fitSuccessor() {
+        long fit = 0;
+        for (long rest = heardPeers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            final boolean isHeard = state.nowNs - heardNs[id] < state.settings.electionTimeoutMinNs();
-            if (isHeard && peers[id].state() == PeerProgress.REPLICATE && (best == RaftState.NONE || match[id] > match[best])) {
+            fit |= !peers[id].isUnfit && (peers[id].caughtUp || match[id] >= state.commitIndex) ? 1L << id : 0;
+        }
+        return longestLog(fit);
+    }
+
+    private int longestLog(final long candidates) {
+        int best = RaftState.NONE;
+        for (long rest = candidates & state.membership.voters(); rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            if (peers[id].state() == PeerProgress.REPLICATE && (best == RaftState.NONE || match[id] > match[best])) {
                 best = id;
             }
         }
         return best;
+    }
+
+    /** @return mask of the other members that were heard within the shortest election timeout. */
+    long heardPeers() {
+        long heard = 0;
+        for (long rest = others(); rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            heard |= state.nowNs - heardNs[id] < state.settings.electionTimeoutMinNs() ? 1L << id : 0;
+        }
+        return heard;
     }
 
     /** Before leaving, the one that holds most is told to stand at once. */

@@ -8,15 +8,17 @@ package io.cairn.engine.raft;
  *   type             logIndex, logTerm            other fields
  *   PRE_VOTE         candidate's last entry       voterIncarnation
  *   VOTE             candidate's last entry       voterIncarnation, isTransfer
- *   *VOTE_RESPONSE   -                            isGranted
+ *   *VOTE_RESPONSE   -, term asked for            isGranted, isUnsure
  *   APPEND           entry before the first       commitIndex, readRound, isRepairingLeader
- *   APPEND_RESPONSE  highest entry held           readRound
+ *   APPEND_RESPONSE  highest entry held           readRound, isUnfit
  *   APPEND_REJECTED  hint: entry to try           readRound, refusedIndex
  *   READ             -                            readTicket
  *   READ_RESPONSE    -                            readTicket, commitIndex (the read index)
  *   TIMEOUT_NOW      -                            -
  *   FETCH            entry wanted; term 0: lost   anchorIndex, anchorChain, nonce
  *   FETCH_RESPONSE   entry wanted                 fetchResult, isVerified, nonce
+ *   VERIFY           sender's last entry, -       nonce
+ *   VERIFY_RESPONSE  leader's last entry, -       nonce
  * </pre>
  */
 public final class Message {
@@ -44,6 +46,10 @@ public final class Message {
     public static final int FETCH = 11;
     /** Answer to {@link #FETCH}, with records from the wanted one on where they are there. */
     public static final int FETCH_RESPONSE = 12;
+    /** A follower that may have lost acknowledged entries asks how much of the leader's log it needs ({@link LogVerification}). */
+    public static final int VERIFY = 13;
+    /** Answer to {@link #VERIFY}. */
+    public static final int VERIFY_RESPONSE = 14;
 
     /** Highest nonce; the next one is 0. */
     public static final long NONCE_MAX = Integer.MAX_VALUE;
@@ -90,6 +96,10 @@ public final class Message {
     public boolean isRepairingLeader;
     /** The records are proved to be the wanted entries. */
     public boolean isVerified;
+    /** The voter may lack entries that it acknowledged. Without {@link #isGranted}, it abstains whoever asks. */
+    public boolean isUnsure;
+    /** The sender should not be given leadership. */
+    public boolean isUnfit;
 
     /** Forget everything. */
     Message blank() {
@@ -103,13 +113,15 @@ public final class Message {
             case APPEND, APPEND_RESPONSE, APPEND_REJECTED -> readRound;
             case READ, READ_RESPONSE -> readTicket;
             case FETCH_RESPONSE -> fetchResult;
+            case PRE_VOTE_RESPONSE, VOTE_RESPONSE -> isUnsure ? 1 : 0;
+            case VERIFY, VERIFY_RESPONSE -> nonce;
             default -> 0;
         };
     }
 
     /** @return the field of this type that travels as {@code flags}; a type has at most one. */
     public boolean wireFlag() {
-        return isTransfer || isGranted || isRepairingLeader || isVerified;
+        return isTransfer || isGranted || isRepairingLeader || isVerified || isUnfit;
     }
 
     /**
@@ -127,6 +139,9 @@ public final class Message {
         isGranted = flag && (type == PRE_VOTE_RESPONSE || type == VOTE_RESPONSE);
         isRepairingLeader = flag && type == APPEND;
         isVerified = flag && type == FETCH_RESPONSE;
+        isUnfit = flag && type == APPEND_RESPONSE;
+        isUnsure = context != 0 && (type == PRE_VOTE_RESPONSE || type == VOTE_RESPONSE);
+        nonce = type == VERIFY || type == VERIFY_RESPONSE ? context : nonce;
     }
 
     /** Take over another message's fields. */
@@ -161,6 +176,8 @@ public final class Message {
             case TIMEOUT_NOW -> "TimeoutNow";
             case FETCH -> "Fetch";
             case FETCH_RESPONSE -> "FetchResponse";
+            case VERIFY -> "Verify";
+            case VERIFY_RESPONSE -> "VerifyResponse";
             default -> "unknown(" + type + ")";
         };
     }

@@ -19,6 +19,13 @@ final class Outbox {
         long preVoteResponseTerm;
         boolean preVoteGranted;
         boolean voteGranted;
+        /** The term of the last request if this member abstains, else 0. */
+        long preVoteAbstainedTerm;
+        long voteAbstainedTerm;
+        boolean isPreVoteUnsure;
+        boolean isVoteUnsure;
+        long verifyNonce;
+        long verifyResponseNonce;
         long hintIndex;
         long hintTerm;
         long refusedIndex;
@@ -50,7 +57,9 @@ final class Outbox {
         slots[peer].due |= bit(Message.PRE_VOTE);
     }
 
-    void preVoteResponse(final int peer, final long term, final boolean granted) {
+    void preVoteResponse(final int peer, final long term, final boolean granted, final long abstainedTerm) {
+        slots[peer].preVoteAbstainedTerm = abstainedTerm;
+        slots[peer].isPreVoteUnsure = granted ? state.isUnverified : abstainedTerm != 0;
         slots[peer].preVoteResponseTerm = term;
         slots[peer].preVoteGranted = granted;
         slots[peer].due |= bit(Message.PRE_VOTE_RESPONSE);
@@ -61,7 +70,9 @@ final class Outbox {
         slots[peer].due |= bit(Message.VOTE);
     }
 
-    void voteResponse(final int peer, final boolean granted) {
+    void voteResponse(final int peer, final boolean granted, final long abstainedTerm) {
+        slots[peer].voteAbstainedTerm = abstainedTerm;
+        slots[peer].isVoteUnsure = granted ? state.isUnverified : abstainedTerm != 0;
         slots[peer].voteGranted = granted;
         slots[peer].due |= bit(Message.VOTE_RESPONSE);
     }
@@ -87,6 +98,16 @@ final class Outbox {
         slots[peer].readResponseTicket = ticket;
         slots[peer].readResponseIndex = readIndex;
         slots[peer].due |= bit(Message.READ_RESPONSE);
+    }
+
+    void verify(final int peer, final long nonce) {
+        slots[peer].verifyNonce = nonce;
+        slots[peer].due |= bit(Message.VERIFY);
+    }
+
+    void verifyResponse(final int peer, final long nonce) {
+        slots[peer].verifyResponseNonce = nonce;
+        slots[peer].due |= bit(Message.VERIFY_RESPONSE);
     }
 
     void timeoutNow(final int peer) {
@@ -124,10 +145,17 @@ final class Outbox {
             case Message.PRE_VOTE_RESPONSE -> {
                 out.term = slot.preVoteResponseTerm;
                 out.isGranted = slot.preVoteGranted;
+                out.isUnsure = slot.isPreVoteUnsure;
+                out.logTerm = slot.preVoteAbstainedTerm;
             }
-            case Message.VOTE_RESPONSE -> out.isGranted = slot.voteGranted;
+            case Message.VOTE_RESPONSE -> {
+                out.isGranted = slot.voteGranted;
+                out.isUnsure = slot.isVoteUnsure;
+                out.logTerm = slot.voteAbstainedTerm;
+            }
             case Message.APPEND_RESPONSE -> {
                 out.logIndex = acknowledge;
+                out.isUnfit = state.isUnfit();
                 out.readRound = heardRound;
             }
             case Message.APPEND_REJECTED -> {
@@ -140,6 +168,10 @@ final class Outbox {
             case Message.READ_RESPONSE -> {
                 out.readTicket = slot.readResponseTicket;
                 out.commitIndex = slot.readResponseIndex;
+            }
+            case Message.VERIFY, Message.VERIFY_RESPONSE -> {
+                out.logIndex = state.lastIndex;
+                out.nonce = out.type == Message.VERIFY ? slot.verifyNonce : slot.verifyResponseNonce;
             }
             default -> RaftState.check(out.type == Message.TIMEOUT_NOW, "a message of no known type is due");
         }

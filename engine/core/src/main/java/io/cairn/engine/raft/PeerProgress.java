@@ -38,6 +38,8 @@ public final class PeerProgress {
     long roundTarget;
     long roundStartNs;
     boolean caughtUp;
+    /** Its last acknowledgement said that it should not lead. */
+    boolean isUnfit;
     int rounds;
     /** Until then it is sent no entries: what it was sent is to take so long. */
     long pausedUntilNs;
@@ -64,6 +66,7 @@ public final class PeerProgress {
         roundStartNs = nowNs;
         caughtUp = false;
         rounds = 0;
+        isUnfit = false;
         pausedUntilNs = nowNs;
         heartbeatDue = true;
         probe(lastIndex + 1);
@@ -164,9 +167,9 @@ public final class PeerProgress {
         next = Math.max(next, match + 1);
     }
 
-    /** @return whether the refusal of an entry says something new. */
+    /** @return whether the refusal of an entry says something new. A peer that has lost what it acknowledged says so separately. */
     boolean isFresh(final long refusedIndex) {
-        return state == REPLICATE ? refusedIndex > match : state == PROBE && refusedIndex == next - 1;
+        return refusedIndex > match && (state == REPLICATE || state == PROBE && refusedIndex == next - 1);
     }
 
     /** Are the rounds of catching up short enough that the peer would not hold up commits? */
@@ -189,6 +192,11 @@ public final class PeerProgress {
     /** @return highest index known to be held, by the peer's durability level. */
     public long match() {
         return match;
+    }
+
+    /** @return true if it is sick, has just recovered or is shutting down. */
+    public boolean isUnfit() {
+        return isUnfit;
     }
 
     /** @return messages with entries that are on their way. */

@@ -30,6 +30,23 @@ final class Quorum {
         return isMajority(membership.voters(), granted) && (!membership.isJoint() || isMajority(membership.outgoing(), granted));
     }
 
+    /**
+     * Whether an election is won in which some voters may have lost entries that they acknowledged. Either the others are a majority by themselves,
+     * or every voter has taken part: then the candidate's log was compared with every log that could still hold a committed entry.
+     *
+     * @param granted   mask of the members that gave their vote.
+     * @param unsure    those of them whose log is unverified.
+     * @param abstained mask of the members that have answered, but vote for nobody because they are known to have lost entries.
+     */
+    static boolean isElected(final Membership membership, final long granted, final long unsure, final long abstained) {
+        return isElectedBy(membership.voters(), granted, unsure, abstained) &&
+            (!membership.isJoint() || isElectedBy(membership.outgoing(), granted, unsure, abstained));
+    }
+
+    private static boolean isElectedBy(final long voters, final long granted, final long unsure, final long abstained) {
+        return isMajority(voters, granted & ~unsure) || isMajority(voters, granted) && (voters & ~(granted | abstained)) == 0;
+    }
+
     private static boolean isMajority(final long voters, final long granted) {
         return Long.bitCount(voters & granted) > Long.bitCount(voters) / 2;
     }

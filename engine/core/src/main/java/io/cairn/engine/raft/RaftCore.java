@@ -33,6 +33,7 @@ public final class RaftCore {
     private final Roles roles;
     private final Repair repair;
     private final Retirement retirement;
+    private final SickMember sickness;
     private final Inbox inbox;
     private final LogEvents logEvents;
     private long sendableIndex;
@@ -52,6 +53,7 @@ public final class RaftCore {
         roles = new Roles(state, outbox, elections, follower, reads, leader);
         repair = new Repair(state, follower, leader);
         retirement = new Retirement(state, leader, roles);
+        sickness = new SickMember(state, leader);
         logEvents = new LogEvents(state, follower, leader, roles, repair, new FullDisk(state, elections, leader, roles));
         inbox = new Inbox(state, outbox, elections, follower, reads, leader, roles, repair);
     }
@@ -91,6 +93,26 @@ public final class RaftCore {
         elections.start();
     }
 
+    /** Directly after {@link #start}: the log may lack entries that this member has acknowledged; see {@link LogVerification}. */
+    public void distrustLog() {
+        inbox.verification().begin();
+    }
+
+    /** @return true from {@link #distrustLog} until the log is known to lack nothing. */
+    public boolean isLogUnverified() {
+        return state.isUnverified;
+    }
+
+    /** @return false while this member's vote does not count in full, because it may have lost acknowledged entries. */
+    public boolean countsInElections() {
+        return state.knowsItsPromises() && !state.isUnverified;
+    }
+
+    /** To be called after each {@link #onTime}; see {@link SickMember}. */
+    public void onHealth(final Health health) {
+        sickness.onHealth(health);
+    }
+
     /** @return where the owner reports changes of its log. */
     public LogEvents log() {
         return logEvents;
@@ -122,6 +144,7 @@ public final class RaftCore {
             return;
         }
         repair.pursue();
+        inbox.verification().onTime();
         if (state.isLeader()) {
             if (!leader.checkQuorum()) {
                 roles.stepDown();
@@ -131,10 +154,11 @@ public final class RaftCore {
                 elections.holdBack();
             } else {
                 leader.onTime();
+                sickness.onLeaderTime();
                 retirement.onTime();
             }
         } else if (elections.isTimerOver()) {
-            if (elections.mayStand()) {
+            if (elections.mayStand() && !sickness.skipsElection()) {
                 elections.standIfWelcome();
                 reads.abort();
             } else {
@@ -393,6 +417,18 @@ public final class RaftCore {
     /** @return highest index known to be committed. */
     public long commitIndex() {
         return state.commitIndex;
+    }
+
+    /**
+     * @return what this member must apply to be up to date: the leader's commit index as last heard. {@link #NONE} without a leader, or while no
+     *     entry of its term is known to be committed, since the index may be outdated until then.
+     */
+    public long leaderCommitIndex() {
+        if (state.isLeader()) {
+            return leader.isTermCommitted() ? state.commitIndex : NONE;
+        }
+        final boolean isCurrent = state.leaderId != NONE && state.lastTerm == state.term && follower.announcedCommit() >= state.lastTermStart;
+        return isCurrent ? follower.announcedCommit() : NONE;
     }
 
     /** @return last index in the log. */

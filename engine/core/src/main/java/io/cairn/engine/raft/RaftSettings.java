@@ -139,7 +139,7 @@ public final class RaftSettings {
         return electionTimeoutMinNs;
     }
 
-    long electionTimeoutMaxNs() {
+    public long electionTimeoutMaxNs() {
         return electionTimeoutMaxNs;
     }
 

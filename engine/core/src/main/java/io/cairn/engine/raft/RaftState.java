@@ -29,6 +29,10 @@ final class RaftState {
     boolean endLost;
     /** The last term in which an entry that is lost may have been acknowledged. */
     long endLostTerm;
+    /** The log may lack entries that were acknowledged before an unclean stop; see {@link LogVerification}. */
+    boolean isUnverified;
+    /** This member is sick or was so recently; see {@link SickMember}. */
+    boolean isRecentlySick;
 
     /** The log: its last entry, the first one of the last term, and how much of it this member holds by its durability level. */
     long lastIndex;
@@ -56,6 +60,11 @@ final class RaftState {
     /** See {@link Retirement}. */
     boolean isRetiring() {
         return isShuttingDown && (membership.voters() & ~(1L << selfId)) != 0;
+    }
+
+    /** Whether another member should lead if one can. */
+    boolean isUnfit() {
+        return isRecentlySick || isShuttingDown;
     }
 
     long termAt(final long index) {

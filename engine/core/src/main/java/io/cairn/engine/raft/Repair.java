@@ -201,7 +201,11 @@ public final class Repair {
 
     private int answer(final long wanted, final long term, final long anchor, final long chain, final Message out) {
         if (wanted > state.lastIndex) {
-            return state.endLost ? Fetched.CORRUPT : Fetched.DO_NOT_HAVE;
+            if (state.endLost) {
+                return Fetched.CORRUPT;
+            }
+            // An unverified log may have lost the entry. A leader was elected with every committed entry.
+            return state.isUnverified && !state.isLeader() ? Fetched.UNDECIDED : Fetched.DO_NOT_HAVE;
         }
         if (wanted < state.log.firstIndex()) {
             return Fetched.COMPACTED;

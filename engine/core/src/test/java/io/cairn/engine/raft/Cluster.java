@@ -157,6 +157,7 @@ final class Cluster {
             for (final Member member : members) {
                 if (member.running) {
                     member.core.onTime(nowNs);
+                    member.core.onHealth(member.health);
                     member.giveUpAlone();
                     member.settle();
                 }

@@ -49,6 +49,8 @@ final class Member implements RaftLog {
     /** What stood where something was put back, until the end of the range says whether that was right. */
     private final Map<Long, Entry> replaced = new HashMap<>();
     boolean endLost;
+    boolean isUnverified;
+    Health health = Health.GOOD;
     long repaired;
 
     Member(final int id, final Membership initial, final RaftSettings settings, final long nowNs) {
@@ -70,12 +72,16 @@ final class Member implements RaftLog {
             snapshotIndex,
             generation,
             nowNs);
+        if (isUnverified) {
+            core.distrustLog();
+        }
         applied = snapshotIndex;
         truncationDue = false;
     }
 
     /** Power fails: what was not durable is gone, as far as the test wants. */
     void crash(final long keepUnforced) {
+        isUnverified = core.isLogUnverified();
         running = false;
         final long kept = Math.min(last(), Math.max(durableIndex, 0) + keepUnforced);
         while (last() > kept) {
@@ -84,6 +90,13 @@ final class Member implements RaftLog {
         durableIndex = last();
         // If a damaged entry has become the last one, the mark of its fsync names its term.
         lostTerms.remove(last());
+    }
+
+    /** An unclean stop at a level that acknowledges before it fsyncs: the last entries are lost, although they may have been acknowledged. */
+    void crashLosing(final long entries) {
+        durableIndex = Math.max(snapshotIndex, last() - entries);
+        crash(0);
+        isUnverified = true;
     }
 
     /** What it promised before the test begins. */

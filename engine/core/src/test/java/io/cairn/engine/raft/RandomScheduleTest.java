@@ -40,6 +40,13 @@ final class RandomScheduleTest {
         new Schedule(1273).run();
     }
 
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("full")
+    void shouldStaySafeWhenEveryStopIsUncleanAndOneMemberLosesAcknowledgedEntries(final long seed) {
+        new Schedule(seed).losingEntries().run();
+    }
+
     /** One run. */
     private static final class Schedule {
         private final long seed;
@@ -48,8 +55,9 @@ final class RandomScheduleTest {
         private final List<Packet> late = new ArrayList<>();
         private final List<long[]> reads = new ArrayList<>();
         private final int lossPercent;
-        private final int crashPermille;
-        private final int rotPercent;
+        private int crashPermille;
+        private int rotPercent;
+        private boolean isLosingEntries;
         private final int victim;
         private long value;
         /** The victim forgot something while nobody could be elected without it: safety is still demanded, progress is not. */
@@ -76,6 +84,13 @@ final class RandomScheduleTest {
             crashPermille = random.nextInt(3) == 0 ? 0 : random.nextInt(20);
             rotPercent = random.nextInt(3) == 0 ? 0 : random.nextInt(60);
             victim = random.nextInt(MEMBERS);
+        }
+
+        Schedule losingEntries() {
+            isLosingEntries = true;
+            rotPercent = 0;
+            crashPermille = 300;
+            return this;
         }
 
         void run() {
@@ -125,10 +140,22 @@ final class RandomScheduleTest {
                 case 20 -> rot();
                 default -> {
                     if (random.nextInt(1_000) < crashPermille && member.running) {
-                        member.crash(random.nextInt(4));
+                        crash(member);
                     }
                 }
             }
+        }
+
+        private void crash(final Member member) {
+            if (!isLosingEntries) {
+                member.crash(random.nextInt(4));
+                return;
+            }
+            // Configuration entries are fsynced before they count, and a member that commits alone has nobody to recover entries from.
+            final Membership membership = member.core.membership();
+            final boolean isAlone = membership.voters() == 1L << victim || membership.outgoing() == 1L << victim;
+            final long losable = member.id != victim || isAlone ? 0 : member.last() - member.configurationIndex();
+            member.crashLosing(Math.min(losable, random.nextInt(20)));
         }
 
         /**

@@ -8,6 +8,7 @@ import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.TransferCounts;
+import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.raft.RaftCore;
@@ -28,8 +29,6 @@ import java.util.function.LongConsumer;
  */
 public final class MemberControl {
     private static final int TASKS_PER_LOOK = 16;
-    private static final String FULL_TEXT =
-        "the disk of the log is full: free some space; this member leads only if no other can";
 
     private final RaftCore core;
     private final int selfId;
@@ -45,6 +44,7 @@ public final class MemberControl {
     private final EngineFailure failure;
     /** Null where this node is no member of a cluster. */
     private final MembershipController membershipControl;
+    private final MemberHealth health;
     private final AtomicLong submittedCount = new AtomicLong();
     private boolean isLogFull;
     private volatile boolean isRetired;
@@ -53,6 +53,7 @@ public final class MemberControl {
     /**
      * @param member    this one.
      * @param membershipControl who else belongs to its cluster; null where there is none.
+     * @param health    of a member; null on a single node.
      * @param positions of the agents.
      * @param digests   of the Applier.
      * @param reports   of the agents.
@@ -60,10 +61,12 @@ public final class MemberControl {
     public MemberControl(
         final MemberCore member,
         final MembershipController membershipControl,
+        final MemberHealth health,
         final PipelinePositions positions,
         final DigestMailbox digests,
         final AgentReports reports) {
         this.membershipControl = membershipControl;
+        this.health = health;
         this.positions = positions;
         this.digests = digests;
         core = member.core;
@@ -153,7 +156,13 @@ public final class MemberControl {
         if (unrepairable > 0) {
             return unrepairableText(log.repairs(), unrepairable);
         }
-        return isLogFull ? FULL_TEXT : membershipControl.notice();
+        final MemberCondition condition = isLogFull ? MemberCondition.LOG_FULL : health.lastCondition();
+        return condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY ? condition.text() : membershipControl.notice();
+    }
+
+    /** @return whether this member is ready, or why not; always ready on a single node. Any thread. */
+    public MemberCondition condition() {
+        return health == null ? MemberCondition.READY : health.condition();
     }
 
     /**
@@ -229,11 +238,15 @@ public final class MemberControl {
         }
         for (long rest = target < 0 ? membership.voters() & ~(1L << selfId) : 0; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (best < 0 || (core.isHeard(id) == core.isHeard(best) ? core.peer(id).match() > core.peer(best).match() : core.isHeard(id))) {
+            if (best < 0 || (rank(id) == rank(best) ? core.peer(id).match() > core.peer(best).match() : rank(id) > rank(best))) {
                 best = id;
             }
         }
         return best < 0 ? Proposal.NOT_A_VOTER : core.transfer(best);
+    }
+
+    private int rank(final int id) {
+        return !core.isHeard(id) ? 0 : core.peer(id).isUnfit() ? 1 : 2;
     }
 
     /**

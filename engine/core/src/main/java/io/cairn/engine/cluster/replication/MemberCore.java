@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.wal.WriteAheadLog;
@@ -80,6 +81,11 @@ public final class MemberCore {
             storage.committedFloor(),
             WriteAheadLog.generation(log.appendedPosition()),
             startNs);
+        // Older releases can neither verify a log nor tell the votes of an unverified one from others.
+        final boolean isSupported = configurations.current().featureLevel() >= FeatureLevel.RULES || !configurations.isKnown();
+        if (settings.transport() != null && isSupported && log.repairs().isUnverified()) {
+            core.distrustLog();
+        }
     }
 
     /** @return who the members are as of the restored state, for the next snapshot; null where the directory belongs to no cluster yet. */

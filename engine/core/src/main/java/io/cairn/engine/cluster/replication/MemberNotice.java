@@ -40,10 +40,11 @@ final class MemberNotice {
      *
      * @param configuration in force.
      * @param leaderId      as far as it knows.
+     * @param isUnverified  whether its log may lack acknowledged entries.
      * @param nowNs         monotonic time.
      * @return empty where nothing keeps it.
      */
-    String of(final ClusterConfiguration configuration, final int leaderId, final long nowNs) {
+    String of(final ClusterConfiguration configuration, final int leaderId, final boolean isUnverified, final long nowNs) {
         final Membership membership = configuration.membership();
         final boolean isLed = leaderId != RaftCore.NONE;
         if (membership.incarnation(selfId) != incarnation || !membership.isMember(selfId)) {
@@ -58,7 +59,7 @@ final class MemberNotice {
                 Long.toHexString(configuration.clusterId()) +
                 ": check the member lists and data directories on both sides, and keep all data until you know which cluster is current";
         }
-        return isLed ? "" : leaderless(configuration, nowNs);
+        return isLed ? "" : leaderless(configuration, isUnverified, nowNs);
     }
 
     private String outside(final Membership membership) {
@@ -70,7 +71,7 @@ final class MemberNotice {
     }
 
     /** Nobody tells a member that it was removed: at most it knows that it is about to be, or that the others are there and none of them leads it. */
-    private String leaderless(final ClusterConfiguration configuration, final long nowNs) {
+    private String leaderless(final ClusterConfiguration configuration, final boolean isUnverified, final long nowNs) {
         final Membership membership = configuration.membership();
         if (((membership.voters() | membership.learners()) & 1L << selfId) == 0) {
             // The entry that removes it may be uncommitted, and the others may still need this member's vote and log.
@@ -80,6 +81,12 @@ final class MemberNotice {
         for (long rest = membership.voters() & ~(1L << selfId); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             present |= peerTable.isPresent(id, nowNs, presentNs) ? 1L << id : 0;
+        }
+        final long absent = membership.voters() & ~present & ~(1L << selfId);
+        if (isUnverified && absent != 0) {
+            return "no leader is known: member " + selfId + " stopped uncleanly under durability os or interval and may have lost entries, so its " +
+                "vote counts only if all voters take part: start members " + names(absent) +
+                ", with an empty directory if theirs is lost";
         }
         if (Long.bitCount(present) > Long.bitCount(membership.voters()) / 2) {
             return "no leader has contacted member " + selfId + " although members " + names(present) +

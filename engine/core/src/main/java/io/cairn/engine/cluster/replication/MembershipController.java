@@ -383,6 +383,6 @@ final class MembershipController {
                 return tooOld(id);
             }
         }
-        return bootstrap == null ? notice.of(configurations.current(), core.leaderId(), nowNs) : MemberNotice.of(bootstrap);
+        return bootstrap == null ? notice.of(configurations.current(), core.leaderId(), core.isLogUnverified(), nowNs) : MemberNotice.of(bootstrap);
     }
 }

@@ -42,6 +42,7 @@ final class Repairer {
     private long receivedIndex;
     private boolean writing;
     private boolean endRequested;
+    private boolean isStoredAsUnverified;
     private int knownCount;
     private long knownFirst = RaftLog.NO_FAULT;
     private long lastTimestampMs;
@@ -56,6 +57,7 @@ final class Repairer {
         core = member.core;
         log = member.log;
         repairs = log.repairs();
+        isStoredAsUnverified = repairs.isUnverified();
         logTerms = member.logTerms;
         configurations = member.configurations;
         syncerRequests = syncer;
@@ -98,6 +100,11 @@ final class Repairer {
      * @return {@link Outcome#TRUNCATE} when the suffix must go now, {@link Outcome#DONE} when something was done, {@link Outcome#IGNORED} otherwise.
      */
     int pursue() {
+        if (isStoredAsUnverified && !core.isLogUnverified()) {
+            // Nothing waits for this write: after a crash before it, the log is verified once more.
+            isStoredAsUnverified = false;
+            syncerRequests.verified.submit(null);
+        }
         if (core.repair().isEndFound() && !endRequested) {
             endRequested = true;
             syncerRequests.endFound.submit(null);

@@ -341,6 +341,8 @@ public final class Replicator implements Transport.Receiver {
 
     /** A configuration entry is in the log. */
     public void adopt(final long index, final ClusterConfiguration configuration) {
+        // Lost pages must never take a member back to a configuration whose quorum it could form with fewer others.
+        syncBarrier.onAppended(index);
         configurations.adopt(index, configuration);
         core.log().onConfigurationAppended();
         follow(configurations.current());

@@ -8,8 +8,8 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
 /**
- * Makes a sync entry wait for an fsync under the durability levels that otherwise do not. A member reports the entry as held only once it is
- * durable, so its commit means that a majority has fsynced it and everything before it. Owner: the Sequencer's thread.
+ * Makes a sync or configuration entry wait for an fsync under the durability levels that otherwise do not. A member reports the entry as held only
+ * once it is durable, so its commit means that a majority has fsynced it and everything before it. Owner: the Sequencer's thread.
  *
  * <p>Crash argument: a restarted member does not know which entries were sync entries, so it treats its whole log as one.
  */

@@ -4,6 +4,7 @@ import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.clock.ClockNotice;
 import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.RaftCore;
 
 /**
@@ -58,7 +59,9 @@ public final class NodeWatch {
             elections.tick();
             members.tick(nowNs);
         }
-        notice.tick(nowNs, isInDoubt());
+        // A leader transfers leadership for these, so the reason is logged even if it passes soon.
+        final MemberCondition condition = pipeline.control().condition();
+        notice.tick(nowNs, isInDoubt(), condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY && pipeline.isLeader());
     }
 
     private boolean isInDoubt() {

@@ -31,17 +31,18 @@ final class NoticeWatch {
     /**
      * @param nowNs     monotonic time.
      * @param isInDoubt whether there is a reason to ask.
+     * @param isUrgent  whether to ask without waiting for the condition to pass.
      */
-    void tick(final long nowNs, final boolean isInDoubt) {
+    void tick(final long nowNs, final boolean isInDoubt, final boolean isUrgent) {
         if (asked != null) {
             if (asked.isDone()) {
                 tell(asked.join());
                 asked = null;
             }
-        } else if (!isInDoubt && told.isEmpty()) {
+        } else if (!isInDoubt && !isUrgent && told.isEmpty()) {
             // What is over soon is no event.
             nextNs = nowNs + INTERVAL_NS;
-        } else if (nowNs - nextNs >= 0) {
+        } else if (nowNs - nextNs >= 0 || isUrgent && told.isEmpty()) {
             nextNs = nowNs + INTERVAL_NS;
             final CompletableFuture<String> answer = new CompletableFuture<>();
             pipeline.control().submit(() -> answer.complete(pipeline.control().notice()));

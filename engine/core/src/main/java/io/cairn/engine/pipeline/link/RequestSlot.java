@@ -29,6 +29,10 @@ public final class RequestSlot<Q, R> {
         return completed.get() == submitted.getPlain();
     }
 
+    long completedCount() {
+        return completed.get();
+    }
+
     /** Requester, after {@link #isDone()}. */
     public R result() {
         return result;

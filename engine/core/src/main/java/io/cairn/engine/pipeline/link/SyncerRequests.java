@@ -37,6 +37,8 @@ public final class SyncerRequests {
     public final RequestSlot<Repair, Repaired> repair;
     /** Records that the lost end of the log has been found. */
     public final RequestSlot<Void, Void> endFound;
+    /** Records that the log lacks nothing that was acknowledged before an unclean stop. */
+    public final RequestSlot<Void, Void> verified;
 
     private final Position forceUpTo = new Position(0);
     private final Position syncUpTo = new Position(0);
@@ -44,6 +46,7 @@ public final class SyncerRequests {
     private final Position releasedBelow = new Position(0);
     private final Position relieveBelow = new Position(0);
     private final Wakeup wakeup;
+    private final RequestSlot<?, ?>[] slots;
     private byte[] founding;
 
     public SyncerRequests(final Wakeup wakeup) {
@@ -55,6 +58,27 @@ public final class SyncerRequests {
         clock = new RequestSlot<>(wakeup);
         repair = new RequestSlot<>(wakeup);
         endFound = new RequestSlot<>(wakeup);
+        verified = new RequestSlot<>(wakeup);
+        slots = new RequestSlot<?, ?>[] {hardState, truncation, reset, bootstrap, clock, repair, endFound, verified};
+    }
+
+    /** Sequencer: whether a slot waits for the Syncer. */
+    public boolean isAnyPending() {
+        for (final RequestSlot<?, ?> slot : slots) {
+            if (!slot.isDone()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Any thread: requests served in all slots. */
+    public long completedCount() {
+        long count = 0;
+        for (final RequestSlot<?, ?> slot : slots) {
+            count += slot.completedCount();
+        }
+        return count;
     }
 
     /** @return of the Syncer's thread, for work that is not a request: entries to fsync, or suspected damage. */

@@ -4,6 +4,7 @@ import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.cluster.replication.Configurations;
 import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.cluster.replication.MemberCore;
+import io.cairn.engine.cluster.replication.MemberHealth;
 import io.cairn.engine.cluster.replication.Replicator;
 import io.cairn.engine.cluster.replication.SnapshotInstallation;
 import io.cairn.engine.cluster.replication.SyncBarrier;
@@ -69,6 +70,8 @@ public final class SequencerAgent implements Agent {
     /** Null where no client of another process is served. */
     private final RequestSource remoteClients;
     private final MemberControl control;
+    /** Null on a single node. */
+    private final MemberHealth health;
     private final WriteAheadLog log;
     /** Null where this member is the only one. */
     private final SnapshotInstallation installations;
@@ -145,11 +148,13 @@ public final class SequencerAgent implements Agent {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
             replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, clockKeeper);
             installations = new SnapshotInstallation(member, replicator, unapplied, positions, syncer, applier);
-            control = new MemberControl(member, replicator.membershipControl(), positions, applier.digests(), reports);
+            health = new MemberHealth(settings, member, syncer, positions, counts);
+            control = new MemberControl(member, replicator.membershipControl(), health, positions, applier.digests(), reports);
         } else {
             replicator = null;
             installations = null;
-            control = new MemberControl(member, null, positions, applier.digests(), reports);
+            health = null;
+            control = new MemberControl(member, null, null, positions, applier.digests(), reports);
         }
         tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability);
         rules = new RulesEntries(member, replicator == null ? null : replicator.machines(), positions, tail);
@@ -293,6 +298,7 @@ public final class SequencerAgent implements Agent {
         }
         if (replicator != null) {
             transferMailbox.exchange(core, selfId);
+            health.onTime(lastLookNs);
         }
         if (rebuild.state() == RebuildHandover.SWAPPED) {
             requests.useCurrentMachine();

@@ -179,6 +179,11 @@ public final class SyncerAgent implements Agent {
             requests.endFound.complete(null);
             work++;
         }
+        if (requests.verified.isDue()) {
+            repairs.verified();
+            requests.verified.complete(null);
+            work++;
+        }
         if (work > 0) {
             sequencerWakeup.signal();
         }

@@ -1,0 +1,193 @@
+package io.cairn.engine.cluster.replication;
+
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
+import io.cairn.engine.node.storage.NodeSettings;
+import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.raft.Health;
+import io.cairn.engine.raft.MemberCondition;
+import io.cairn.engine.raft.Membership;
+import io.cairn.engine.raft.RaftCore;
+import io.cairn.wal.WriteAheadLog;
+import org.agrona.concurrent.NanoClock;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Derives the {@link MemberCondition} from the progress of the other agents, and tells the protocol core. An agent that hangs in a system call cannot
+ * report that, so the Sequencer watches for work that is pending without progress.
+ *
+ * <p>Owner: the Sequencer's thread, except for {@link #condition}.
+ */
+public final class MemberHealth {
+    private static final int STALL_TIMEOUTS = 4;
+    private static final long STALL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long STALL_MAX_NS = TimeUnit.SECONDS.toNanos(3);
+
+    private final RaftCore core;
+    private final WriteAheadLog log;
+    private final SyncerRequests syncer;
+    private final PipelinePositions positions;
+    private final PipelineCounts counts;
+    private final NanoClock clock;
+    private final int selfId;
+    private final long incarnation;
+    private final boolean syncsUnasked;
+    private final long stallNs;
+    private final Stall syncs;
+    private final Stall requests;
+    private final Stall segments;
+    private final Lag applying;
+    private final Lag following;
+    private final Position updatedNs;
+    private long refusedAppends;
+    private long refusedAtPosition = -1;
+    private volatile MemberCondition condition = MemberCondition.NO_LEADER;
+
+    public MemberHealth(
+        final NodeSettings settings,
+        final MemberCore member,
+        final SyncerRequests syncer,
+        final PipelinePositions positions,
+        final PipelineCounts counts) {
+        this.syncer = syncer;
+        this.positions = positions;
+        this.counts = counts;
+        core = member.core;
+        log = member.log;
+        clock = settings.nanoClock();
+        selfId = member.settings.selfId();
+        incarnation = member.settings.incarnation();
+        final long timeoutNs = member.settings.raftSettings().electionTimeoutMaxNs();
+        stallNs = Math.max(timeoutNs, Math.max(STALL_MIN_NS, Math.min(STALL_MAX_NS, STALL_TIMEOUTS * timeoutNs)));
+        final Durability durability = settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class);
+        syncsUnasked = durability != Durability.OS;
+        syncs = new Stall(stallNs + (durability == Durability.INTERVAL ? settings.configuration().durationNs(ConfigKeys.DURABILITY_INTERVAL) : 0));
+        requests = new Stall(stallNs);
+        segments = new Stall(stallNs);
+        applying = new Lag(2 * stallNs, member.startNs, false);
+        following = new Lag(stallNs, member.startNs, true);
+        updatedNs = new Position(member.startNs);
+    }
+
+    /** After {@link RaftCore#onTime}. */
+    public void onTime(final long nowNs) {
+        final boolean isStalled = isLogStalled(nowNs);
+        final long applied = positions.stateIndex();
+        final boolean isSlow = applying.update(core.commitIndex(), applied, nowNs);
+        final long leaderCommit = core.leaderCommitIndex();
+        final boolean isBehind = leaderCommit == RaftCore.NONE ? following.reset(nowNs) : following.update(leaderCommit, applied, nowNs);
+
+        final MemberCondition now;
+        if (log.allocator().isOutOfSpace()) {
+            now = MemberCondition.LOG_FULL;
+        } else if (isStalled) {
+            now = MemberCondition.LOG_STALLED;
+        } else if (positions.snapshotsFailing.get() != 0) {
+            now = MemberCondition.SNAPSHOTS_FAILING;
+        } else if (core.leaderId() == RaftCore.NONE) {
+            now = MemberCondition.NO_LEADER;
+        } else if (isJoining()) {
+            now = MemberCondition.JOINING;
+        } else if (isSlow) {
+            now = MemberCondition.APPLYING_SLOWLY;
+        } else {
+            now = isBehind || !core.countsInElections() ? MemberCondition.CATCHING_UP : MemberCondition.READY;
+        }
+        core.onHealth(isStalled ? Health.STALLED : isSlow || now.isDiskFault() ? Health.DEGRADED : Health.GOOD);
+        if (now != condition) {
+            condition = now;
+        }
+        updatedNs.set(nowNs);
+    }
+
+    private boolean isLogStalled(final long nowNs) {
+        final long durable = log.durablePosition();
+        final long appended = log.appendedPosition();
+        final boolean isSyncDue = appended != durable && (syncsUnasked || syncer.forceUpTo() > WriteAheadLog.index(durable));
+        if (counts.stalled.getPlain() != refusedAppends) {
+            refusedAppends = counts.stalled.getPlain();
+            refusedAtPosition = appended;
+        }
+        final boolean isSegmentDue = refusedAtPosition == appended && log.allocator().readyCount() == 0 && !log.allocator().isOutOfSpace();
+        final boolean areSyncsStalled = syncs.update(isSyncDue, durable, nowNs);
+        final boolean areRequestsStalled = requests.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
+        return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled;
+    }
+
+    /** A permanent learner has joined. A new voter has not until the old voters alone are no longer needed for a quorum. */
+    private boolean isJoining() {
+        final Membership membership = core.membership();
+        final long self = 1L << selfId;
+        final boolean isToVote = (membership.target() & ~membership.voters() & self) != 0 ||
+            membership.isJoint() && (membership.voters() & ~membership.outgoing() & self) != 0;
+        return !membership.isMember(selfId) || membership.incarnation(selfId) != incarnation || isToVote;
+    }
+
+    /** Any thread. The Sequencer itself hangs if it fsyncs inline, or shares its thread with an Applier that does not return. */
+    public MemberCondition condition() {
+        return clock.nanoTime() - updatedNs.get() > stallNs ? MemberCondition.UNRESPONSIVE : condition;
+    }
+
+    /** @return the condition as of the last {@link #onTime}. */
+    public MemberCondition lastCondition() {
+        return condition;
+    }
+
+    /** Detects work that has been pending for too long without progress. */
+    private static final class Stall {
+        private final long limitNs;
+        private boolean wasPending;
+        private long seenProgress;
+        private long sinceNs;
+
+        Stall(final long limitNs) {
+            this.limitNs = limitNs;
+        }
+
+        boolean update(final boolean isPending, final long progress, final long nowNs) {
+            if (!isPending || !wasPending || progress != seenProgress) {
+                sinceNs = nowNs;
+            }
+            wasPending = isPending;
+            seenProgress = progress;
+            return nowNs - sinceNs > limitNs;
+        }
+    }
+
+    /** Follows a moving target in rounds, as Raft does for learners. It lags from when a round takes too long until one is quick again. */
+    private static final class Lag {
+        private final long limitNs;
+        private boolean isLagging;
+        private long roundTarget = RaftCore.NONE;
+        private long roundStartNs;
+
+        Lag(final long limitNs, final long nowNs, final boolean isLagging) {
+            this.limitNs = limitNs;
+            this.isLagging = isLagging;
+            roundStartNs = nowNs;
+        }
+
+        boolean reset(final long nowNs) {
+            isLagging = true;
+            roundTarget = RaftCore.NONE;
+            roundStartNs = nowNs;
+            return true;
+        }
+
+        boolean update(final long target, final long reached, final long nowNs) {
+            final boolean isLate = roundTarget != RaftCore.NONE && nowNs - roundStartNs > limitNs;
+            if (reached < roundTarget) {
+                isLagging |= isLate;
+            } else {
+                isLagging = reached < target && (isLate || isLagging && roundTarget == RaftCore.NONE);
+                roundTarget = target;
+                roundStartNs = nowNs;
+            }
+            return isLagging;
+        }
+    }
+}

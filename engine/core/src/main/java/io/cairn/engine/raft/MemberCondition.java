@@ -1,0 +1,31 @@
+package io.cairn.engine.raft;
+
+/** Whether a member is ready for requests and counts towards the quorum, or else why not. The ordinal is published as a counter: only append. */
+public enum MemberCondition {
+    READY(""),
+    NO_LEADER("this member knows no leader"),
+    JOINING("this member is joining the cluster, and does not count towards its quorum yet"),
+    CATCHING_UP("this member has not caught up with the leader yet"),
+    APPLYING_SLOWLY("committed entries wait for seconds to be applied: unless a replay is under way, check the state machine and the disk of the " +
+        "snapshots; this member leads only if no other can"),
+    LOG_STALLED("the disk of the log has stalled, an fsync or write has been pending for seconds: check the device; this member leads only if no " +
+        "other can"),
+    LOG_FULL("the disk of the log is full: free some space; this member leads only if no other can"),
+    SNAPSHOTS_FAILING("snapshots cannot be written: free some space on their disk, or see the error log; this member leads only if no other can"),
+    UNRESPONSIVE("the thread that runs Raft has been blocked for seconds: check the disks and the state machine");
+
+    private final String text;
+
+    MemberCondition(final String text) {
+        this.text = text;
+    }
+
+    /** @return one line for an operator; empty for {@link #READY}. */
+    public String text() {
+        return text;
+    }
+
+    public boolean isDiskFault() {
+        return this == LOG_STALLED || this == LOG_FULL || this == SNAPSHOTS_FAILING;
+    }
+}

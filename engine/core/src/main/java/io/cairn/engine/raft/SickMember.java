@@ -1,0 +1,72 @@
+package io.cairn.engine.raft;
+
+/**
+ * Keeps leadership away from a member whose {@link Health} is bad. As leader it transfers leadership to a healthy voter. As follower it tells the
+ * leader that it is unfit, and lets the others campaign first.
+ *
+ * <p>Leadership does not circle when all members are sick: a leader without a healthy successor leads on, and a member counts as unfit for a while
+ * after it has recovered. A sick member still campaigns in the end, because it may be the only one whose log can win.
+ *
+ * <p>Safety does not depend on this: a member may transfer leadership, or not campaign, at any time.
+ */
+final class SickMember {
+    /** Longest election timeouts for which a member counts as unfit after it has recovered. */
+    private static final int PROBATION = 20;
+    /** Election timeouts that an unfit member lets pass before it campaigns. */
+    private static final int TIMEOUTS_SKIPPED = 2;
+    private static final int DOUBLINGS_MAX = 5;
+
+    private final RaftState state;
+    private final Leader leader;
+    private Health health = Health.GOOD;
+    private long lastSickNs;
+    private long transferAtNs;
+    private int doublings;
+    private int skipped;
+
+    SickMember(final RaftState state, final Leader leader) {
+        this.state = state;
+        this.leader = leader;
+    }
+
+    void onHealth(final Health now) {
+        if (now == Health.GOOD) {
+            state.isRecentlySick &= state.nowNs - lastSickNs < PROBATION * state.settings.electionTimeoutMaxNs();
+            doublings = state.isRecentlySick ? doublings : 0;
+        } else {
+            if (health == Health.GOOD) {
+                // If all disks have stalled at once, the followers report it within this time.
+                transferAtNs = state.nowNs + state.settings.electionTimeoutMinNs();
+            }
+            state.isRecentlySick = true;
+            lastSickNs = state.nowNs;
+        }
+        health = now;
+    }
+
+    /** After {@link Leader#onTime}. A transfer blocks commands until it times out, so failed ones are repeated with a backoff. */
+    void onLeaderTime() {
+        if (health == Health.GOOD || leader.isTransferring() || state.nowNs - transferAtNs < 0) {
+            return;
+        }
+        final int successor = leader.fitSuccessor();
+        final long ownVote = health == Health.STALLED ? 0 : 1L << state.selfId;
+        if (successor != RaftState.NONE && Quorum.isWon(state.membership, leader.heardPeers() | ownVote)) {
+            transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << doublings);
+            doublings = Math.min(DOUBLINGS_MAX, doublings + 1);
+            leader.transfer(successor);
+        }
+    }
+
+    /** The election timer has expired. @return true if this member lets the others go first. */
+    boolean skipsElection() {
+        if (state.leaderId != RaftState.NONE) {
+            skipped = 0;
+        }
+        if (!state.isRecentlySick || state.membership.voters() == 1L << state.selfId || skipped == TIMEOUTS_SKIPPED) {
+            return false;
+        }
+        skipped++;
+        return true;
+    }
+}

@@ -1,0 +1,88 @@
+package io.cairn.engine.raft;
+
+import org.junit.jupiter.api.Test;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+final class SickMemberTest {
+    @Test
+    void shouldTransferLeadershipToTheHealthyFollowerWhenTheDiskHangs() {
+        final Cluster cluster = Cluster.of(3);
+        final Member sick = cluster.elect(0);
+        cluster.member(1).health = Health.DEGRADED;
+        sick.forcesAtOnce = false;
+        sick.storesAtOnce = false;
+        sick.health = Health.STALLED;
+        sick.propose(1);
+        cluster.run(150);
+        assertEquals(2, cluster.leader().id);
+        assertTrue(cluster.leader().core.servesReads());
+    }
+
+    @Test
+    void shouldGiveLeadershipBackToAPreferredMemberOnlyAWhileAfterItHasRecovered() {
+        final Cluster cluster = Cluster.of(3, settings -> settings.preferredLeaders(1));
+        final Member sick = cluster.elect(0);
+        sick.health = Health.DEGRADED;
+        cluster.run(150);
+        final long term = sick.core.term();
+        assertNotEquals(sick, cluster.leader());
+        cluster.run(5_000);
+        sick.health = Health.GOOD;
+        cluster.run(1_000);
+        assertEquals(term, sick.core.term());
+        cluster.run(4_000);
+        assertEquals(sick, cluster.leader());
+    }
+
+    @Test
+    void shouldLeadOnWhenAllDisksAreSlow() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        final long term = leader.core.term();
+        for (int fsync = 0; fsync < 5; fsync++) {
+            for (final Health health : new Health[] {Health.STALLED, Health.GOOD}) {
+                for (final Member member : cluster.members) {
+                    member.health = health;
+                    cluster.run(10);
+                }
+                cluster.run(500);
+                assertTrue(leader.core.acceptsCommands());
+            }
+        }
+        assertEquals(term, leader.core.term());
+    }
+
+    @Test
+    void shouldLeadOnWhenNoSuccessorCouldBeElectedWithoutItsVote() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        cluster.member(2).crash(0);
+        leader.health = Health.STALLED;
+        cluster.run(1_000);
+        assertEquals(1, leader.core.term());
+
+        leader.health = Health.DEGRADED;
+        cluster.run(50);
+        assertFalse(leader.core.acceptsCommands());
+        assertEquals(1, cluster.leader().id);
+    }
+
+    @Test
+    void shouldLetHealthyMembersCampaignFirstButCampaignIfNoneCanWin() {
+        final Cluster cluster = Cluster.of(3);
+        final Member first = cluster.elect(0);
+        cluster.member(1).health = Health.DEGRADED;
+        cluster.run(50);
+        first.crash(0);
+        assertEquals(2, cluster.elect().id);
+        assertEquals(2, cluster.member(2).core.term());
+
+        cluster.member(2).crash(0);
+        first.restart(cluster.nowNs);
+        assertEquals(1, cluster.elect().id);
+    }
+}
