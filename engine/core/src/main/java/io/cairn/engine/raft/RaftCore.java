@@ -91,6 +91,7 @@ public final class RaftCore {
         state.becomeFollower(NONE);
         follower.onNewTerm();
         elections.start();
+        reads.start();
     }
 
     /** Directly after {@link #start}: the log may lack entries that this member has acknowledged; see {@link LogVerification}. */

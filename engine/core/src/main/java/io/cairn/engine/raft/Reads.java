@@ -9,12 +9,16 @@ package io.cairn.engine.raft;
  * follower the leader's answer confirms every ticket up to the one that was asked about.
  */
 final class Reads {
+    private static final long GOLDEN_GAMMA = 0x9E37_79B9_7F4A_7C15L;
+
     private final RaftState state;
     private final Outbox outbox;
     private final long[] heard = new long[Membership.MEMBERS_MAX];
     private final long[] remoteWanted = new long[Membership.MEMBERS_MAX];
     private final long[] remoteInRound = new long[Membership.MEMBERS_MAX];
 
+    /** Added to tickets in messages, so that an answer to a question from before a restart confirms nothing. */
+    private long ticketBase;
     private long issued;
     private long confirmed;
     private long confirmedIndex;
@@ -29,6 +33,10 @@ final class Reads {
     Reads(final RaftState state, final Outbox outbox) {
         this.state = state;
         this.outbox = outbox;
+    }
+
+    void start() {
+        ticketBase = (state.settings.seed() ^ state.nowNs) * GOLDEN_GAMMA >>> 2;
     }
 
     /** Leadership begins or ends, or another leader is followed: open tickets cannot be confirmed any more. */
@@ -48,7 +56,7 @@ final class Reads {
         if (state.isLeader()) {
             wanted = true;
         } else {
-            outbox.read(state.leaderId, issued);
+            outbox.read(state.leaderId, ticketBase + issued);
         }
         return issued;
     }
@@ -60,7 +68,7 @@ final class Reads {
     /** A follower asks again for what was not answered. */
     void retry() {
         if (confirmedOrAborted() < issued && state.leaderId != RaftState.NONE) {
-            outbox.read(state.leaderId, issued);
+            outbox.read(state.leaderId, ticketBase + issued);
         }
     }
 
@@ -70,8 +78,9 @@ final class Reads {
     }
 
     void onReadResponse(final Message message) {
-        if (message.readTicket > confirmedOrAborted() && message.readTicket <= issued) {
-            confirm(message.readTicket, message.commitIndex);
+        final long ticket = message.readTicket - ticketBase;
+        if (ticket > confirmedOrAborted() && ticket <= issued) {
+            confirm(ticket, message.commitIndex);
         }
     }
 

@@ -222,4 +222,24 @@ final class ReadTest {
         assertEquals(Proposal.NOT_A_VOTER, leader.core.transfer(0));
         assertEquals(Proposal.NOT_LEADER, cluster.member(1).core.transfer(2));
     }
+
+    @Test
+    void shouldNotConfirmAReadByAnAnswerFromBeforeTheRestart() {
+        final Cluster cluster = Cluster.of(3);
+        cluster.elect(0);
+        final Member follower = cluster.member(1);
+        final Packet[] held = new Packet[1];
+        cluster.lost = packet -> {
+            held[0] = held[0] == null && packet.message().type == Message.READ_RESPONSE ? packet : held[0];
+            return packet.message().type == Message.READ_RESPONSE;
+        };
+        follower.core.beginRead();
+        cluster.run(5);
+        follower.crash(0);
+        follower.restart(cluster.nowNs);
+        cluster.run(50);
+        final long ticket = follower.core.beginRead();
+        cluster.deliver(held[0]);
+        assertTrue(follower.core.confirmedTicket() < ticket);
+    }
 }
