@@ -99,17 +99,12 @@ public final class PrometheusEndpoint implements AutoCloseable {
     private void serve() {
         try {
             while (running) {
-                selector.select(exchanges.isEmpty() ? 0 : LOOK_MS);
-                final long nowNs = System.nanoTime();
-                for (final SelectionKey key : selector.selectedKeys()) {
-                    if (key.attachment() instanceof final MetricsExchange exchange) {
-                        exchange.pursue(reader);
-                    } else {
-                        accept(nowNs);
-                    }
+                try {
+                    serveSelected();
+                } catch (final OutOfMemoryError ex) {
+                    // The keys stay selected, and are served in the next round.
+                    LockSupport.parkNanos(REFUSED_NS);
                 }
-                selector.selectedKeys().clear();
-                exchanges.removeIf(exchange -> exchange.isOver(nowNs));
             }
         } catch (final IOException ex) {
             throw new StatusException("the Prometheus endpoint ends: " + ex.getMessage());
@@ -117,6 +112,20 @@ public final class PrometheusEndpoint implements AutoCloseable {
             exchanges.forEach(MetricsExchange::close);
             CloseHelper.quietCloseAll(server, selector);
         }
+    }
+
+    private void serveSelected() throws IOException {
+        selector.select(exchanges.isEmpty() ? 0 : LOOK_MS);
+        final long nowNs = System.nanoTime();
+        for (final SelectionKey key : selector.selectedKeys()) {
+            if (key.attachment() instanceof final MetricsExchange exchange) {
+                exchange.pursue(reader);
+            } else {
+                accept(nowNs);
+            }
+        }
+        selector.selectedKeys().clear();
+        exchanges.removeIf(exchange -> exchange.isOver(nowNs));
     }
 
     /** Where the process has no file descriptor left it is tried again a little later, and not at once for ever. */

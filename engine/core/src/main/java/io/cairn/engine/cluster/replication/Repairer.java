@@ -12,8 +12,8 @@ import io.cairn.engine.raft.RaftLog;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.LogRepair;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.layout.RecordDescriptor;
-import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -85,7 +85,7 @@ final class Repairer {
     void take(final Message message, final RecordRun records) {
         final int length = records.length();
         if (received.capacity() < length) {
-            received = new UnsafeBuffer(BufferUtil.allocateDirectAligned(length, RecordDescriptor.ALIGNMENT));
+            received = new UnsafeBuffer(NativeMemory.allocate(length));
         }
         received.putBytes(0, records.buffer(), 0, length);
         receivedIndex = message.logIndex;

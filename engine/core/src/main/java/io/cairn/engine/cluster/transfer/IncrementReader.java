@@ -5,6 +5,7 @@ import io.cairn.fsm.page.PageStateException;
 import io.cairn.fsm.page.RangePatch;
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.SnapshotException;
+import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.BufferUtil;
@@ -160,7 +161,7 @@ public final class IncrementReader {
         }
         final UnsafeBuffer source = buffer;
         if (length > buffer.capacity()) {
-            buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(length, 64));
+            buffer = new UnsafeBuffer(NativeMemory.allocate(length));
         }
         buffer.putBytes(0, source, position, limit - position);
         limit -= position;
