@@ -152,6 +152,9 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     /** Leaves nothing behind where it does not succeed. */
     void build() {
         directory = place.get();
+        if (mode != DriverMode.EXTERNAL) {
+            DriverDirectory.requireOnlyDriverFiles(directory);
+        }
         try {
             driver = mode == DriverMode.EXTERNAL ? null : launchOrLeaveNothing();
             burst = mode == DriverMode.INVOKER ? new DatagramBurst(driver.sharedAgentInvoker().agent()) : null;

@@ -7,6 +7,7 @@ import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -140,5 +141,17 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
         }
         final String path = dataDirectory.toAbsolutePath().normalize().toString();
         return MEMORY.resolve("cairn-" + UUID.nameUUIDFromBytes(path.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** An embedded driver deletes its directory when it starts, so the directory must hold nothing else. */
+    static void requireOnlyDriverFiles(final Path directory) {
+        final String[] names = directory.toFile().list();
+        for (final String name : names == null ? new String[0] : names) {
+            if (!Set.of("cnc.dat", "loss-report.dat", "images", "publications").contains(name) && !name.startsWith(".nfs") &&
+                !name.startsWith(".fuse_hidden")) {
+                throw new EngineException(
+                    directory + " holds " + name + ", which no media driver made: name an empty or a new directory for the driver");
+            }
+        }
     }
 }

@@ -1,12 +1,11 @@
 package io.cairn.engine.net.driver;
 
 import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.lock.LockFile;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -40,12 +39,12 @@ public final class DriverLease implements AutoCloseable {
 
     private final Path directory;
     private final Path file;
-    private final FileChannel channel;
+    private final LockFile lock;
 
-    private DriverLease(final Path directory, final Path file, final FileChannel channel) {
+    private DriverLease(final Path directory, final Path file, final LockFile lock) {
         this.directory = directory;
         this.file = file;
-        this.channel = channel;
+        this.lock = lock;
     }
 
     /** @return a directory that is not there yet, and that no other process will want. */
@@ -70,26 +69,25 @@ public final class DriverLease implements AutoCloseable {
         }
         final Path file = directory.resolveSibling(directory.getFileName() + SUFFIX);
         final Path unnamed = directory.resolveSibling(directory.getFileName() + ".new");
-        FileChannel channel = null;
+        LockFile lock = null;
         try {
-            channel = FileChannel.open(unnamed, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            if (channel.tryLock() != null) {
-                channel.write(StandardCharsets.UTF_8.encode(purpose + ", process " + ProcessHandle.current().pid() + "\n"));
+            lock = new LockFile(FileChannel.open(unnamed, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE));
+            if (lock.tryLock(unnamed, purpose + ", process " + ProcessHandle.current().pid() + "\n")) {
                 Files.move(unnamed, file, StandardCopyOption.ATOMIC_MOVE);
-                return new DriverLease(directory, file, channel);
+                return new DriverLease(directory, file, lock);
             }
         } catch (final IOException ignore) {
             // Nobody takes the directory away then, should this process be killed.
         }
-        release(unnamed, channel);
+        release(unnamed, lock);
         return new DriverLease(directory, null, null);
     }
 
-    private static void release(final Path file, final FileChannel channel) {
+    private static void release(final Path file, final LockFile lock) {
         try {
             Files.deleteIfExists(file);
-            if (channel != null) {
-                channel.close();
+            if (lock != null) {
+                lock.close();
             }
         } catch (final IOException ignore) {
             // It ends with the process.
@@ -138,13 +136,13 @@ public final class DriverLease implements AutoCloseable {
                 Files.exists(candidate, LinkOption.NOFOLLOW_LINKS) && !self.equals(Files.getOwner(candidate, LinkOption.NOFOLLOW_LINKS))) {
                 return false;
             }
-            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
-                FileLock free = channel.tryLock()) {
-                if (free != null) {
+            try (LockFile lock = new LockFile(FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS))) {
+                final boolean isFree = lock.tryLock(file, null);
+                if (isFree) {
                     FileTrees.delete(candidate);
                     Files.deleteIfExists(file);
                 }
-                return free != null;
+                return isFree;
             }
         } catch (final IOException | OverlappingFileLockException ex) {
             // Somebody else was faster, or it does not let itself be deleted.
@@ -155,14 +153,14 @@ public final class DriverLease implements AutoCloseable {
     /** Once the driver has ended: what it left of its directory goes as well. */
     @Override
     public void close() {
-        if (channel != null) {
+        if (lock != null) {
             try {
                 FileTrees.delete(directory);
             } catch (final IOException ignore) {
                 // Then its file stays, for the next one that starts.
                 return;
             }
-            release(file, channel);
+            release(file, lock);
         }
     }
 }

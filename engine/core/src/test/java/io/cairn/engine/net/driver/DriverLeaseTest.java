@@ -26,6 +26,8 @@ final class DriverLeaseTest {
     public static void main(final String[] arguments) throws IOException {
         final Path directory = DriverDirectory.temporary("test", 1, Path.of(arguments[0]), Path.of(arguments[0])).get();
         Files.createDirectories(directory.resolve("images"));
+        // Closing any descriptor of the file would release a POSIX lock.
+        Files.readAllBytes(directory.resolveSibling(directory.getFileName() + ".lock"));
         System.out.println(directory);
         while (System.in.read() >= 0) {
             // Until the end of its input, or its own.
