@@ -39,7 +39,7 @@ import java.util.function.Predicate;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
         "",
-        "A member that does not respond is reported, not treated as an error. Changes return when complete: a new member votes once it has",
+        "A member that does not respond is reported, and is an error only for digest. Changes return when complete: a new member votes once it has",
         "caught up. One command may add and remove several: cairn cluster replace --add 3=HOST:PORT --remove 0."
     })
 final class ClusterGroup {
@@ -81,28 +81,16 @@ final class ClusterGroup {
         return new ClusterConsole(cluster, connection, limitNs, otherwiseNs == LOOK_TIMEOUT_NS ? limitNs / 4 : 0);
     }
 
-    @Command(name = "status", description = "Shows every member: role, term, log, snapshot, lag, sessions, and digests at one entry.")
-    void status() {
+    @Command(name = "status", description = "Shows every member: role, term, log, snapshot, lag, sessions, machine, and the settings that differ.")
+    void status(@Option(names = "--digest", description = "Include digests even if that reads a large state.") final boolean digest) {
         try (ClusterConsole console = open(LOOK_TIMEOUT_NS)) {
-            final Map<Integer, AdminReply> digests = console.digestsInPassing(console.look());
-            // Looked at once more, so that every member is shown at or behind the entry of the digests.
-            final ClusterConsole.View view = console.look();
-            show(view, digests);
-            requireAnswer(view);
+            new ClusterInspection(console, root).status(digest);
         }
     }
 
     private static void requireAnswer(final ClusterConsole.View view) {
         if (view.absence() != null) {
             throw new CliFailure("no member answers: " + view.absence());
-        }
-    }
-
-    private void show(final ClusterConsole.View view, final Map<Integer, AdminReply> digests) {
-        if (root.isJson()) {
-            root.console().answer(ClusterReport.json(view, digests));
-        } else {
-            root.console().out().print(ClusterReport.text(view, digests));
         }
     }
 
@@ -315,24 +303,10 @@ final class ClusterGroup {
         }
     }
 
-    @Command(name = "digest", description = "Prints the digest of every member's state at one entry; exit code 1 if they differ.")
+    @Command(name = "digest", description = "Prints the digest of every member's state at one entry; exit code 1 if they differ or one is missing.")
     void digest() {
         try (ClusterConsole console = open(LOOK_TIMEOUT_NS)) {
-            final ClusterConsole.View view = console.look();
-            requireAnswer(view);
-            final Map<Integer, AdminReply> digests = console.digests(view);
-            if (digests.isEmpty()) {
-                throw new CliFailure("no leader is available to choose the entry for the digests: cairn cluster status shows who is missing");
-            }
-            if (root.isJson()) {
-                root.console().answer(ClusterReport.json(view, digests));
-            } else {
-                digests.forEach((id, reply) -> root.console().answer(
-                    "member=" + id + " index=" + reply.index() + " digest=" + String.format("%016x", reply.digest())));
-            }
-            if (digests.values().stream().map(AdminReply::digest).distinct().count() > 1) {
-                throw new CliFailure("the digests differ: members do not have the same state; stop them and keep their directories");
-            }
+            new ClusterInspection(console, root).digest();
         }
     }
 }
