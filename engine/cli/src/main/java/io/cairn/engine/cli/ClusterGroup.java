@@ -132,20 +132,25 @@ final class ClusterGroup {
     }
 
     @Command(name = "remove", description = "Removes a member, running or not; a removed leader transfers leadership.")
-    void remove(@Parameters(paramLabel = "N") final String member) {
-        change(edits(MemberChange.REMOVE, List.of(member)), false);
+    void remove(
+        @Parameters(paramLabel = "N") final String member,
+        @Option(names = "--force", description = "Proceed even if the remaining voters have no working majority.") final boolean force) {
+        change(edits(MemberChange.REMOVE, List.of(member)), force);
     }
 
     @Command(name = "promote", description = "Promotes a learner to a voter, once it has caught up.")
-    void promote(@Parameters(paramLabel = "N") final String member) {
-        change(edits(MemberChange.PROMOTE, List.of(member)), false);
+    void promote(
+        @Parameters(paramLabel = "N") final String member,
+        @Option(names = "--force", description = "Proceed even if the new voters have no working majority.") final boolean force) {
+        change(edits(MemberChange.PROMOTE, List.of(member)), force);
     }
 
     @Command(name = "replace", description = "Adds and removes any number of members in one change.")
     void replace(
         @Option(names = "--add", paramLabel = "N=HOST:PORT", required = true, description = "New member; repeatable.") final List<String> added,
         @Option(names = "--remove", paramLabel = "N", description = "Member to remove; repeatable.") final List<String> removed,
-        @Option(names = "--force", description = "Proceed even if the new member is not reachable yet.") final boolean force) {
+        @Option(names = "--force", description = "Proceed even if a new member is not reachable yet, or the new voters have no working majority.")
+        final boolean force) {
         final List<AdminRequest.Edit> edits = edits(MemberChange.ADD, added);
         edits.addAll(edits(MemberChange.REMOVE, removed == null ? List.of() : removed));
         change(edits, force);

@@ -254,7 +254,8 @@ public final class Membership {
             (isStaging() ? " target=" + text(target) : "");
     }
 
-    private static String text(final long mask) {
+    /** @return the ids of a mask, as in {@code [0, 2]}. */
+    public static String text(final long mask) {
         final StringBuilder text = new StringBuilder("[");
         for (long rest = mask; rest != 0; rest &= rest - 1) {
             text.append(text.length() > 1 ? ", " : "").append(Long.numberOfTrailingZeros(rest));

@@ -84,6 +84,18 @@ public final class MemberChange {
         return voters == 0 ? "the change would leave no voter: keep at least one, or add another first" : null;
     }
 
+    /**
+     * @param working mask of the members that are known to acknowledge entries.
+     * @return null, or why the voters after the change would have no quorum, in a sentence.
+     */
+    public String quorumLoss(final long working) {
+        if (voters == before.voters() || Long.bitCount(voters & working) > Long.bitCount(voters) / 2) {
+            return null;
+        }
+        return "the change would leave the cluster without a quorum: of the voters " + Membership.text(voters) + ", " +
+            Membership.text(voters & ~working) + " are down, behind or have a failing disk; repair or remove those first, or use --force";
+    }
+
     /** @return the membership to propose; only where nothing refuses. */
     public Membership next() {
         return named.change(voters, learners);

@@ -12,6 +12,7 @@ import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
+import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.raft.RaftCore;
 
@@ -274,6 +275,15 @@ final class MembershipController {
             change.answer(core.membership().isJoint() ? Proposal.CHANGE_PENDING : PendingChange.REFUSED, refusal);
             return true;
         }
+        final String quorumLoss = change.isForced() ? null : edits.quorumLoss(working(change));
+        if (quorumLoss != null) {
+            // A new leader has not heard everybody yet.
+            if (nowNs - change.deadlineNs() < 0) {
+                return false;
+            }
+            change.answer(PendingChange.REFUSED, quorumLoss);
+            return true;
+        }
         for (final PendingChange.Edit edit : change.edits()) {
             if (!edit.endpoint().isEmpty()) {
                 places[edit.id()] = edit.endpoint();
@@ -282,6 +292,22 @@ final class MembershipController {
         final int verdict = core.proposeMembership(edits.next());
         change.answer(verdict, verdict == Proposal.ACCEPTED ? "" : "another change is under way: try again when it is done");
         return true;
+    }
+
+    /** @return mask of the members that a quorum can count on. New ones have just answered, and vote only once they have caught up. */
+    private long working(final PendingChange change) {
+        final Membership membership = core.membership();
+        long working = 1L << selfId;
+        for (long rest = membership.members() & ~working; rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            final PeerProgress peer = core.peer(id);
+            final boolean isUsable = !membership.isVoter(id) || peer.state() == PeerProgress.REPLICATE && !peer.isUnfit();
+            working |= core.isHeard(id) && isUsable && (peer.state() != PeerProgress.PROBE || peer.match() > 0) ? 1L << id : 0;
+        }
+        for (final PendingChange.Edit edit : change.edits()) {
+            working |= edit.action() == MemberChange.ADD ? 1L << edit.id() : 0;
+        }
+        return working;
     }
 
     private String obstacle(final PendingChange.Edit edit, final PendingChange change) {

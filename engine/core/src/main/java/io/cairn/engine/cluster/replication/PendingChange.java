@@ -27,7 +27,7 @@ public final class PendingChange {
 
     /**
      * @param edits  of the members.
-     * @param force  also members that nobody answers for.
+     * @param force  also if a new member does not answer, or the change ends the quorum.
      * @param answer takes a code of {@link io.cairn.engine.raft.Proposal} or {@link #REFUSED}, and a sentence for a person.
      */
     public PendingChange(final List<Edit> edits, final boolean force, final ObjIntConsumer<String> answer) {
