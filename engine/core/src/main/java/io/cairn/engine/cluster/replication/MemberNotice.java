@@ -121,6 +121,9 @@ final class MemberNotice {
         if (bootstrap.clusterId() != 0) {
             return "the data directory is empty: waiting for the leader to add this member (run 'cairn cluster add' if it is new)";
         }
+        if (bootstrap.standing() == Hello.FOUNDING && bootstrap.unheard() == 0) {
+            return "the data directory is empty: listening for a cluster that lists this member before bootstrapping a new one";
+        }
         return bootstrap.standing() == Hello.FOUNDING ?
             "waiting for members " + names(bootstrap.unheard()) + " to bootstrap the cluster" :
             "the data directory is empty: waiting for a cluster to add this member (use --bootstrap to create a new cluster)";

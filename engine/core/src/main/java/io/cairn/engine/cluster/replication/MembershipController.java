@@ -34,6 +34,8 @@ final class MembershipController {
 
     /** How long a new member is looked for where it is said to be. */
     private static final long MEETING_NS = TimeUnit.SECONDS.toNanos(3);
+    /** Intervals of searching, two seconds in all, in which a member that would found a cluster alone listens for an existing one. */
+    private static final int LISTENING_INTERVALS = 40;
 
     private final RaftCore core;
     private final Configurations configurations;
@@ -55,6 +57,8 @@ final class MembershipController {
     /** The cluster that a blank directory listens to; others are not heard. */
     private long heardClusterId;
     private boolean isBelongingRequested;
+    /** Counted in intervals that this thread has run, so that a pause of the process does not use them up. */
+    private int listeningLeft;
     private long introducing;
     private long nextNs;
     private long nowNs;
@@ -77,6 +81,8 @@ final class MembershipController {
         incarnation = member.settings.incarnation();
         bootstrap = member.settings.bootstrap();
         nowNs = member.startNs;
+        final boolean isAlone = member.settings.initial().membership().members() == 1L << selfId;
+        listeningLeft = isAlone && core.lastIndex() == 0 ? LISTENING_INTERVALS : 0;
         nextNs = nowNs;
         machines = new PeerMachines(member, positions);
         own.from = selfId;
@@ -105,6 +111,7 @@ final class MembershipController {
             nextNs = time + (bootstrap == null ? INTERVAL_NS : SEARCHING_INTERVAL_NS);
             introducing = transport.reachable();
             machines.describe(own.machine, nowNs);
+            listeningLeft = Math.max(0, listeningLeft - 1);
             work += readmit();
             if (isClusterUnknown()) {
                 lookForCluster();
@@ -208,9 +215,28 @@ final class MembershipController {
         if (founded == null || configurations.belongsTo() != 0 && configurations.belongsTo() != founded.clusterId()) {
             return 0;
         }
+        if (listeningLeft > 0 || core.lastIndex() == 0 && isClaimed(founded)) {
+            return 0;
+        }
         founding = founded;
         syncerRequests.requestFounding(ConfigurationCodec.encode(founding));
         return 1;
+    }
+
+    /**
+     * An empty directory cannot prove that it is new: its cluster may have grown beyond the list that it is started with. Members introduce
+     * themselves to everybody in their configuration.
+     *
+     * @return true if a member outside the list has said that it belongs to another cluster.
+     */
+    private boolean isClaimed(final ClusterConfiguration founded) {
+        for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
+            final long said = peerTable.clusterId(id);
+            if (!founded.membership().isMember(id) && said != 0 && said != founded.clusterId()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private int readmit() {
