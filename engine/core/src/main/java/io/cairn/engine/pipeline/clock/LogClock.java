@@ -29,6 +29,8 @@ public final class LogClock {
     static final int CORRECTION = 1_000;
 
     private static final long NS_PER_MS = 1_000_000L;
+    private static final long AGREEMENT_MS = 500;
+    private static final long CONFIRMATION_NS = 2_000 * NS_PER_MS;
 
     private final long keptOffsetMs;
     private final boolean isWallTrusted;
@@ -41,6 +43,11 @@ public final class LogClock {
     private long lastNs;
     private boolean isStarted;
     private boolean isKnown;
+    /** Whether log time was taken from entries that had not waited on their way here. */
+    private boolean isConfirmed;
+    /** The first of the entries that have agreed so far, and when it arrived; 0 for none. */
+    private long sampleMs;
+    private long sampleNs;
 
     /**
      * @param timestampMs  log time of the last entry, 0 for an empty log.
@@ -52,6 +59,7 @@ public final class LogClock {
         lastEntryMs = timestampMs;
         this.keptOffsetMs = keptOffsetMs == ClockFile.UNKNOWN ? 0 : keptOffsetMs;
         isKnown = !isMember || keptOffsetMs != ClockFile.UNKNOWN;
+        isConfirmed = !isMember;
         isWallTrusted = isKnown || timestampMs == 0;
     }
 
@@ -77,6 +85,7 @@ public final class LogClock {
             timestampMs = isWallTrusted ? Math.max(timestampMs, epochMs + keptOffsetMs) : timestampMs;
         }
         isKnown |= isLeading;
+        isConfirmed |= isLeading;
         wallMs = epochMs;
         lastNs = nowNs;
         return timestampMs;
@@ -100,6 +109,9 @@ public final class LogClock {
      */
     public void onEntry(final long entryMs, final boolean isNew) {
         lastEntryMs = entryMs;
+        if (isNew) {
+            confirm(entryMs);
+        }
         if (isNew || !isKnown) {
             timestampMs = entryMs;
             partNs = 0;
@@ -107,6 +119,19 @@ public final class LogClock {
             atLeast(entryMs);
         }
         isKnown |= isNew;
+    }
+
+    /** An entry that was new when it was sent may have been queued since. Entries from a queue arrive faster than they were written. */
+    private void confirm(final long entryMs) {
+        if (isConfirmed && Math.abs(entryMs - timestampMs) <= AGREEMENT_MS) {
+            return;
+        }
+        final boolean agrees = sampleMs != 0 && Math.abs(entryMs - sampleMs - (lastNs - sampleNs) / NS_PER_MS) <= AGREEMENT_MS;
+        isConfirmed = agrees && lastNs - sampleNs >= CONFIRMATION_NS;
+        if (!agrees) {
+            sampleMs = entryMs;
+            sampleNs = lastNs;
+        }
     }
 
     /**
@@ -136,6 +161,11 @@ public final class LogClock {
     /** @return how far log time is ahead of the wall clock, or {@link ClockFile#UNKNOWN} while nobody said what log time is. */
     public long offsetMs() {
         return isKnown ? timestampMs - wallMs : ClockFile.UNKNOWN;
+    }
+
+    /** @return as {@link #offsetMs}, but unknown while old entries may be the reason why the wall clock seems ahead. */
+    public long reportedOffsetMs() {
+        return isConfirmed || timestampMs >= wallMs - AGREEMENT_MS ? offsetMs() : ClockFile.UNKNOWN;
     }
 
     /** @return log time minus the monotonic clock, or {@link ClockFile#UNKNOWN}. */

@@ -312,7 +312,7 @@ public final class SequencerAgent implements Agent {
         positions.leading.set(core.servesReads() ? 1 : 0);
         publishPeers();
         counts.monotonicOffsetMs.set(logClock.monotonicOffsetMs());
-        counts.clockOffsetMs.set(logClock.offsetMs());
+        counts.clockOffsetMs.set(logClock.reportedOffsetMs());
         clockKeeper.onTime(logClock.offsetMs(), lastLookNs);
         if (core.isNoOpDue()) {
             work += appendNoOp();
