@@ -55,6 +55,7 @@
     <field name="standing" id="6" type="uint8" description="1 blank, 2 founding, 3 member"/>
     <field name="featureLevel" id="7" type="uint8" description="Highest level that the sender understands; older releases send 0 and ignore it"/>
     <field name="checksum" id="8" type="uint32" description="CRC32C of the whole message, this field as zero"/>
+    <field name="unheard" id="10" type="uint8" description="1: the sender has not heard the receiver lately; older releases end the block before it"/>
     <data name="endpoint" id="9" type="textEncoding"/>
   </sbe:message>
 </sbe:messageSchema>

@@ -27,6 +27,8 @@ public final class Hello {
     public long listHash;
     /** The highest {@link FeatureLevel} that the sender understands. */
     public int featureLevel = FeatureLevel.CURRENT;
+    /** The sender has had no introduction from the receiver lately. Set by the transport. */
+    public boolean isUnheard;
     /** What the sender says of its state machine. */
     public final MachineReport machine = new MachineReport();
     /** HOST:PORT, the first of the sender's ports; empty in shared memory. */

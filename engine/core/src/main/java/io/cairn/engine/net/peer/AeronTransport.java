@@ -24,6 +24,7 @@ import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
@@ -47,6 +48,8 @@ public final class AeronTransport implements Transport {
     /** A follower hears its leader only when a message is complete, so on a slow path a batch must arrive well within an election timeout. */
     private static final int BATCH_BYTES_MAX = 64 << 10;
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** Eight introductions. */
+    private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final AeronSource source;
     private final NanoClock clock;
@@ -70,6 +73,9 @@ public final class AeronTransport implements Transport {
     /** Where the links of a member lead, and the endpoint that this place was found by. */
     private final String[] linkedTo = new String[Membership.MEMBERS_MAX];
     private final String[] linkedAs = new String[Membership.MEMBERS_MAX];
+    /** When each member last introduced itself, and when it last did so without saying that it does not hear this one. */
+    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final long[] reachedNs = new long[Membership.MEMBERS_MAX];
     private long lookedNs;
     private long nowNs;
     private Aeron aeron;
@@ -110,6 +116,8 @@ public final class AeronTransport implements Transport {
         this.clock = clock;
         this.guard = guard;
         nowNs = clock.nanoTime();
+        Arrays.fill(heardNs, nowNs);
+        Arrays.fill(reachedNs, nowNs);
         lookedNs = nowNs;
         transferChannel = new AeronTransferChannel(channels, selfId, guard);
         final ControlledFragmentHandler plain = this::onFragment;
@@ -235,9 +243,13 @@ public final class AeronTransport implements Transport {
         }
     }
 
-    /** A member that is reached stays where it is, whatever a name server says; the address of one that is not is looked up again and again. */
+    /**
+     * A member that is reached stays where it is, whatever a name server says; the address of one that is not is looked up again and again. A
+     * connected link proves too little, since another member may listen at that address now.
+     */
     private String placeOf(final int id) {
-        return isConnected(id) && Objects.equals(linkedAs[id], channels.endpoint(id)) ? linkedTo[id] : channels.place(id);
+        final boolean isReached = isConnected(id) && nowNs - reachedNs[id] < SILENCE_NS;
+        return isReached && Objects.equals(linkedAs[id], channels.endpoint(id)) ? linkedTo[id] : channels.place(id);
     }
 
     /** Names are looked up elsewhere, and hosts come back at other addresses. */
@@ -360,6 +372,8 @@ public final class AeronTransport implements Transport {
         final DirectBuffer buffer, final int offset, final int length, final Header header) {
         if (introductionCodec.isIntroduction(buffer, offset, length)) {
             if (introductionCodec.decode(buffer, offset, length, introduction) && introduction.to == selfId && introduction.from != selfId) {
+                heardNs[introduction.from] = nowNs;
+                reachedNs[introduction.from] = introduction.isUnheard ? reachedNs[introduction.from] : nowNs;
                 receiver.onIntroduction(introduction);
             }
             return ControlledFragmentHandler.Action.CONTINUE;
@@ -406,6 +420,7 @@ public final class AeronTransport implements Transport {
         if (link == null || link.publication() == null) {
             return false;
         }
+        out.isUnheard = nowNs - heardNs[out.to] >= SILENCE_NS;
         if (guard == null || guard.sendsPlain(out.to)) {
             final int length = introductionCodec.encode(out, 0);
             return link.isTaken(link.publication().offer(introductionCodec.encoded(), 0, length));

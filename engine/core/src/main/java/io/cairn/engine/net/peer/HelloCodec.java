@@ -23,6 +23,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  */
 final class HelloCodec {
     private static final int LENGTH_MAX = 512;
+    private static final int BLOCK_LENGTH_MIN = IntroductionMessageDecoder.unheardEncodingOffset();
     private static final int CHECKSUM_OFFSET = MessageHeaderEncoder.ENCODED_LENGTH + IntroductionMessageEncoder.checksumEncodingOffset();
 
     private final MessageHeaderEncoder headerEncoder = new MessageHeaderEncoder();
@@ -53,6 +54,7 @@ final class HelloCodec {
             .standing((short)introduction.standing)
             .featureLevel((short)introduction.featureLevel)
             .checksum(0)
+            .unheard((short)(introduction.isUnheard ? 1 : 0))
             .putEndpoint(encodedNameBytes, 0, Math.min(encodedNameBytes.length, Endpoints.LENGTH_MAX));
         final int length = encoder.limit() - offset + introduction.machine.encode(scratch, encoder.limit());
         encoder.checksum(Crc32c.compute(scratch, offset, length) & 0xFFFF_FFFFL);
@@ -85,7 +87,7 @@ final class HelloCodec {
         headerDecoder.wrap(buffer, offset);
         final int blockLength = headerDecoder.blockLength();
         final int nameAt = MessageHeaderDecoder.ENCODED_LENGTH + blockLength + IntroductionMessageDecoder.endpointHeaderLength();
-        if (blockLength < IntroductionMessageDecoder.BLOCK_LENGTH || length > LENGTH_MAX || nameAt > length ||
+        if (blockLength < BLOCK_LENGTH_MIN || length > LENGTH_MAX || nameAt > length ||
             !isChecksumGood(buffer, offset, length)) {
             return false;
         }
@@ -106,6 +108,7 @@ final class HelloCodec {
         introduction.to = decoder.to();
         introduction.standing = decoder.standing();
         introduction.featureLevel = decoder.featureLevel();
+        introduction.isUnheard = blockLength > BLOCK_LENGTH_MIN && decoder.unheard() != 0;
         introduction.endpoint = endpoint;
         introduction.machine.decode(buffer, offset + nameAt + nameLength, length - nameAt - nameLength);
         return true;
