@@ -1,6 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.raft.MemberCondition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -77,5 +78,37 @@ final class HostNamesTest {
         // This test's thread launches members, each of which waits for its own name.
         askers.remove(Thread.currentThread().getName());
         assertEquals(Set.of("cairn-names"), askers);
+    }
+
+    @Test
+    @Tag("full")
+    void shouldBeHeardByMembersThatSwappedTheirAddresses() {
+        final int[] addressOf = {1, 2, 3};
+        final int[] cachedAddressOf = {1, 2, 3};
+        members.cluster(cluster -> {
+            for (int id = 0; id < 3; id++) {
+                cluster.member(id, "node-" + id + members.endpoint(0).substring(members.endpoint(0).indexOf(':')));
+            }
+            final int[] known = cluster.memberId() == 2 ? cachedAddressOf : addressOf;
+            cluster.hostLookup(host -> {
+                synchronized (this) {
+                    return InetAddress.getAllByName("127.0.0." + known[host.charAt(host.length() - 1) - '0']);
+                }
+            });
+        }).launch(dir, false, 3);
+        members.leader();
+        members.stop(0);
+        members.stop(1);
+        swapFirstTwo(addressOf);
+        members.launch(0);
+        members.launch(1);
+        members.leader();
+        swapFirstTwo(cachedAddressOf);
+        Members.await(() -> members.engine(2).control().condition() == MemberCondition.READY);
+    }
+
+    private synchronized void swapFirstTwo(final int[] addresses) {
+        addresses[0] = 2;
+        addresses[1] = 1;
     }
 }

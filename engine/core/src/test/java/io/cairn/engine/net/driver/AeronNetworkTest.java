@@ -177,4 +177,11 @@ final class AeronNetworkTest {
             end.getMessage());
         assertDoesNotThrow(this::invoke, "who goes on all the same begins anew");
     }
+
+    @Test
+    void shouldNotDeleteOtherFilesInTheDirectoryOfTheDriver() throws IOException {
+        final Path notes = Files.writeString(dir.resolve("notes.txt"), "mine");
+        assertTrue(assertThrows(EngineException.class, () -> launch(DriverMode.INVOKER, () -> dir)).getMessage().contains("holds notes.txt"));
+        assertEquals("mine", Files.readString(notes));
+    }
 }

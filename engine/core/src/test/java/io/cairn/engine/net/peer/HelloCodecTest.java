@@ -91,4 +91,19 @@ final class HelloCodecTest {
         buffer.putInt(checksumAt, Crc32c.compute(buffer, AT, length), ByteOrder.LITTLE_ENDIAN);
         assertFalse(codec.decode(buffer, AT, length, in));
     }
+
+    @Test
+    void shouldReadTheShorterBlockOfOlderReleases() {
+        final int length = encoded() - 1;
+        final int blockLength = IntroductionMessageEncoder.unheardEncodingOffset();
+        final int blockEnd = MessageHeaderEncoder.ENCODED_LENGTH + blockLength;
+        buffer.putBytes(AT + blockEnd, codec.encoded(), blockEnd + 1, length - blockEnd);
+        buffer.putShort(AT, (short)blockLength, ByteOrder.LITTLE_ENDIAN);
+        final int checksumAt = AT + MessageHeaderEncoder.ENCODED_LENGTH + IntroductionMessageEncoder.checksumEncodingOffset();
+        buffer.putInt(checksumAt, 0, ByteOrder.LITTLE_ENDIAN);
+        buffer.putInt(checksumAt, Crc32c.compute(buffer, AT, length), ByteOrder.LITTLE_ENDIAN);
+        assertTrue(codec.decode(buffer, AT, length, in));
+        assertFalse(in.isUnheard);
+        assertEquals("höst.example:2000", in.endpoint);
+    }
 }

@@ -144,4 +144,24 @@ final class LogClockTest {
         clock.onEntry(START_MS + 5, false);
         assertEquals(START_MS + HOUR_MS, clock.timestampMs(), "it catches up with what was written before");
     }
+
+    @Test
+    void shouldNotReportTheWallClockAsAheadBecauseEntriesWereQueued() {
+        final LogClock clock = member(START_MS, 0);
+        for (int i = 0; i < 50; i++) {
+            after(clock, 100, START_MS + 60_000 + 100 * i);
+            clock.onEntry(START_MS + 500 * i, true);
+            assertEquals(ClockFile.UNKNOWN, clock.reportedOffsetMs());
+        }
+    }
+
+    @Test
+    void shouldReportAWallClockThatStaysAheadOfNewEntries() {
+        final LogClock clock = member(START_MS, 0);
+        for (int i = 0; i < 4; i++) {
+            after(clock, 1_000, START_MS + 60_000 + 1_000 * i);
+            clock.onEntry(START_MS + 1_000 * i, true);
+        }
+        assertEquals(-60_000, clock.reportedOffsetMs());
+    }
 }
