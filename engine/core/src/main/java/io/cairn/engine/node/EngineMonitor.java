@@ -207,6 +207,7 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.SNAPSHOT_MERGE_FAILURES, storage.snapshots().damage().failedMergeCount());
         set(EngineCounter.SNAPSHOT_REMOVAL_FAILURES, storage.snapshots().damage().failedRemovalCount());
         set(EngineCounter.CLUSTER_INFO, pipeline.positions().clusterId.get());
+        set(EngineCounter.MEMBER_CONDITION, pipeline.control().condition().ordinal());
         sampleCounts(pipeline.counts());
         sampleStateUsage();
         sampleCache(storage.cache());

@@ -181,6 +181,9 @@ public enum EngineCounter {
     SNAPSHOT_MERGE_FAILURES(1085, Kind.COUNTER, Unit.NONE, "Merges of snapshots that failed."),
     /** A removal is tried again later. */
     SNAPSHOT_REMOVAL_FAILURES(1086, Kind.COUNTER, Unit.NONE, "Removals of old snapshots that failed."),
+    /** What {@code /ready} reports; 0 on a single node. */
+    MEMBER_CONDITION(1016, Kind.GAUGE, Unit.NONE,
+        "0 ready, 1 no leader, 2 joining, 3 catching up, 4 applying slowly, 5 log stalled, 6 log full, 7 snapshots failing, 8 unresponsive."),
     /** Version of the state machine. */
     MACHINE_VERSION(1015, Kind.GAUGE, Unit.NONE, "Version of the state machine's rules that is in force."),
     /** Native features that this process does without. */
