@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * a second one for queries, the reader of the live state, the queues of transactions, and the callback threads. Internal. Any thread.
  */
 public final class StoreGroup implements AutoCloseable {
-    /** Each takes a connection and one of the few versions that a member holds for all its clients. */
+    /** A member holds few versions for each client, and iterators need some too. */
     private static final int REMOTE_PINS_MAX = 4;
 
     private final CallbackExecutor callbacks = new CallbackExecutor();
