@@ -50,6 +50,11 @@ public final class StoredMachine {
         }
 
         @Override
+        public int version() {
+            return Integer.MAX_VALUE;
+        }
+
+        @Override
         public void restore(final SnapshotSource source) {
             // The machine's files are not used.
         }
