@@ -1,5 +1,7 @@
 package io.cairn.engine.status;
 
+import io.cairn.engine.raft.MemberCondition;
+
 import java.util.List;
 
 /**
@@ -22,7 +24,7 @@ final class Readiness {
     }
 
     /**
-     * Does a command that is sent to it reach a leader?
+     * Can it serve requests, and can the cluster count on it while another member is restarted?
      *
      * @return null where it does, else why not.
      */
@@ -34,7 +36,11 @@ final class Readiness {
         if (value(samples, EngineCounter.NODE_STATE) != EngineCounter.STATE_RUNNING) {
             return "the node is starting, or has been closed";
         }
-        return value(samples, EngineCounter.LEADER) == NOBODY ? "this member knows no leader" : null;
+        final MemberCondition condition = MemberCondition.values()[(int)value(samples, EngineCounter.MEMBER_CONDITION)];
+        if (condition != MemberCondition.READY) {
+            return condition.text();
+        }
+        return value(samples, EngineCounter.LEADER) == NOBODY ? MemberCondition.NO_LEADER.text() : null;
     }
 
     private static long value(final List<CounterSample> samples, final EngineCounter counter) {

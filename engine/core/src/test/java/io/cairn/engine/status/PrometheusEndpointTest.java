@@ -1,5 +1,6 @@
 package io.cairn.engine.status;
 
+import io.cairn.engine.raft.MemberCondition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -110,6 +111,11 @@ class PrometheusEndpointTest {
             assertEquals("this member knows no leader\n", alone.body());
             counters.counter(EngineCounter.LEADER).setRelease(2);
             assertEquals(200, ask(endpoint.port(), "GET", "/ready").statusCode());
+            counters.counter(EngineCounter.MEMBER_CONDITION).setRelease(MemberCondition.LOG_STALLED.ordinal());
+            final HttpResponse<String> stalled = ask(endpoint.port(), "GET", "/ready");
+            assertEquals(503, stalled.statusCode());
+            assertEquals(MemberCondition.LOG_STALLED.text() + "\n", stalled.body());
+            assertEquals(200, ask(endpoint.port(), "GET", "/health").statusCode());
             counters.counter(EngineCounter.NODE_STATE).setRelease(EngineCounter.STATE_FAILED);
             assertEquals(503, ask(endpoint.port(), "GET", "/health").statusCode());
             assertEquals(503, ask(endpoint.port(), "GET", "/ready").statusCode());
