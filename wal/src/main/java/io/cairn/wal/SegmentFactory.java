@@ -102,6 +102,9 @@ final class SegmentFactory {
         } catch (final StorageException failure) {
             abandon(region, file, temporary);
             return refused(failure, "no segment could be prepared");
+        } catch (final OutOfMemoryError failure) {
+            abandon(region, file, temporary);
+            throw failure;
         }
     }
 

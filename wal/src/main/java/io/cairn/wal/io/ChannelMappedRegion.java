@@ -19,6 +19,8 @@ final class ChannelMappedRegion implements MappedRegion {
     /** The kernel silently cuts one call to read ahead down to the device's window, which is 128 KiB by default and not less in practice. */
     private static final int READ_AHEAD_LENGTH = 128 << 10;
 
+    private static volatile boolean isUnmapLinked;
+
     private final Path path;
     private final MappedByteBuffer mapping;
     private final UnsafeBuffer buffer;
@@ -27,6 +29,11 @@ final class ChannelMappedRegion implements MappedRegion {
     ChannelMappedRegion(final Path path, final FileChannel channel, final long position, final int lengthBytes, final boolean writable) {
         this.path = path;
         try {
+            if (!isUnmapLinked) {
+                // The JVM allocates for its first unmap, and the JDK exits the process if an unmap fails. So do it before the heap can be full.
+                BufferUtil.free(channel.map(FileChannel.MapMode.READ_ONLY, position, lengthBytes));
+                isUnmapLinked = true;
+            }
             mapping = channel.map(writable ? FileChannel.MapMode.READ_WRITE : FileChannel.MapMode.READ_ONLY, position, lengthBytes);
         } catch (final IOException failure) {
             throw MappedStorageIo.failure(path, "the file cannot be mapped", failure);
