@@ -1,15 +1,14 @@
 package io.cairn.engine.pipeline.link;
 
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
  * The first error that the node must not survive. Any thread may report and read; the first report stays.
  */
 public final class EngineFailure {
-    private final AtomicReference<Throwable> first = new AtomicReference<>();
     private final HeapWait heap = new HeapWait();
     private final Consumer<Throwable> handler;
+    private volatile Throwable first;
 
     /**
      * @param handler told of the first error, once, on the thread that met it; what it throws is kept beside the error.
@@ -20,7 +19,7 @@ public final class EngineFailure {
 
     /** Never throws. @return true for the first report. */
     public boolean report(final Throwable cause) {
-        if (!first.compareAndSet(null, cause)) {
+        if (!record(cause)) {
             return false;
         }
         awaitHeap();
@@ -29,6 +28,15 @@ public final class EngineFailure {
         } catch (final Throwable ex) {
             suppress(cause, ex);
         }
+        return true;
+    }
+
+    /** Not by compare-and-set: the JVM allocates when it first runs one, and the cause may be a full heap. */
+    private synchronized boolean record(final Throwable cause) {
+        if (first != null) {
+            return false;
+        }
+        first = cause;
         return true;
     }
 
@@ -44,16 +52,16 @@ public final class EngineFailure {
 
     /** Before cleaning up: if the engine ran out of memory, waits a limited time for the heap to have room. */
     public void awaitHeap() {
-        heap.awaitAfter(first.get());
+        heap.awaitAfter(first);
     }
 
     /** @return the first error reported, or null while there is none. */
     public Throwable cause() {
-        return first.get();
+        return first;
     }
 
     /** @return true once an error was reported. */
     public boolean isFailed() {
-        return first.get() != null;
+        return first != null;
     }
 }
