@@ -143,7 +143,7 @@ final class ExamplesTest {
         final String flags = Page.of("docs/embedding.md").commented("flags").text();
         final List<String> packages = OPENED.matcher(flags).results().map(MatchResult::group).toList();
         assertEquals(1, packages.size());
-        for (final String file : List.of("embedded/jvm.flags", "shaded/pom.xml", "spring-boot/pom.xml")) {
+        for (final String file : List.of("embedded/jvm.flags", "order-book/jvm.flags", "shaded/pom.xml", "spring-boot/pom.xml")) {
             final String text = Files.readString(dir.resolve("docs/examples").resolve(file));
             assertEquals(List.of(), packages.stream().filter(name -> !text.contains(name)).toList(), file);
         }
@@ -152,6 +152,14 @@ final class ExamplesTest {
     @Test
     void shouldTradeWithAnEmbeddedEngine() throws IOException, InterruptedException {
         assertPrints("3 apples: sold\n30 pears: too few\nleft: {apples=2, pears=2}", "embedded");
+    }
+
+    /** {@link OrderBookExampleTest} runs it. */
+    @Test
+    void shouldBuildAndTestTheOrderBook() throws IOException, InterruptedException {
+        assertPrints("", "order-book");
+        assertTrue(Files.exists(dir.resolve("docs/examples/order-book/target/order-book.jar")));
+        assertTrue(Files.exists(dir.resolve("docs/examples/order-book/target/lib/cairn-core-0.1.0.jar")));
     }
 
     @Test
