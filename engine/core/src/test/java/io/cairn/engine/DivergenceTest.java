@@ -141,6 +141,21 @@ final class DivergenceTest {
     }
 
     @Test
+    void shouldReportNothingForGapsInRepliesOrAnotherReplyRingSize() {
+        start(3);
+        cluster.stop(2);
+        cluster.set("reply.ring.size", "256k");
+        launch(2);
+        for (final byte[] command : List.of(VersionedTotal.GAP, VersionedTotal.FILL)) {
+            cluster.driveFor(REPORT_MS);
+            cluster.query(cluster.leader(), PEEK);
+            cluster.command(command);
+        }
+        cluster.driveFor(REPORT_MS);
+        assertEquals(List.of(), cluster.member(0).errors());
+    }
+
+    @Test
     void shouldLogNothingWhileIdle() {
         start(3);
         final long index = cluster.member(0).appendedIndex();

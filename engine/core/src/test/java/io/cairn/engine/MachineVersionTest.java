@@ -7,6 +7,7 @@ import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,6 +134,7 @@ final class MachineVersionTest {
     }
 
     @Test
+    @Tag("full")
     void shouldCarryTheVersionThroughATransferABackupAndARecovery() {
         cluster = new HandDrivenCluster(dir, 1, 2).set("log.trailing.entries", "0").set("log.trailing.bytes", "0").set("snapshot.fallback", "false")
             .set("durability", "os");

@@ -18,6 +18,10 @@ final class VersionedTotal implements StateMachine {
     static final byte[] ADD = {1};
     /** As a command it only replies with the amount. As a query it asks for the total. */
     static final byte[] PEEK = {2};
+    /** A command whose reply is eight bytes that the machine does not write. */
+    static final byte[] GAP = {4};
+    /** A command whose reply is as long as it can be. */
+    static final byte[] FILL = {5};
     /** A query. */
     static final byte[] VERSION = {3};
 
@@ -64,8 +68,11 @@ final class VersionedTotal implements StateMachine {
     @Override
     public void apply(final LogEntry entry, final Reply reply) {
         final long amount = amounts.applyAsLong(entry.machineVersion());
-        if (entry.buffer().getByte(entry.offset()) == ADD[0]) {
+        final byte command = entry.buffer().getByte(entry.offset());
+        if (command == ADD[0]) {
             add(amount);
+        } else if (command == GAP[0] || command == FILL[0]) {
+            reply.length(command == GAP[0] ? Long.BYTES : reply.remaining() - 1_024);
         } else {
             reply.appendLong(amount);
         }

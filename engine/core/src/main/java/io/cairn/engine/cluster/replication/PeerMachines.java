@@ -25,6 +25,7 @@ public final class PeerMachines {
     private final Configurations configurations;
     private final HashVote vote = new HashVote();
     private final String[] names = new String[Membership.MEMBERS_MAX];
+    private final long[] incarnations = new long[Membership.MEMBERS_MAX];
     private final int[] versions = new int[Membership.MEMBERS_MAX];
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
     private long foreign;
@@ -60,6 +61,10 @@ public final class PeerMachines {
 
     void onIntroduction(final Hello hello, final long nowNs) {
         final int id = hello.from;
+        if (isStray(hello, nowNs)) {
+            return;
+        }
+        incarnations[id] = hello.incarnation;
         names[id] = hello.machine.name;
         versions[id] = hello.machine.version;
         heardNs[id] = nowNs;
@@ -67,6 +72,14 @@ public final class PeerMachines {
         if (!isForeign(id) && id != selfId && hello.clusterId == configurations.current().clusterId()) {
             count(id, hello.incarnation, hello.machine, nowNs);
         }
+    }
+
+    /** Another process that claims the id of a member, such as one of a cluster that once had this address, says nothing about that member. */
+    private boolean isStray(final Hello hello, final long nowNs) {
+        final long clusterId = configurations.current().clusterId();
+        final long known = configurations.current().membership().incarnation(hello.from);
+        return known != 0 && hello.incarnation != known &&
+            (hello.clusterId != 0 && hello.clusterId != clusterId || incarnations[hello.from] == known && nowNs - heardNs[hello.from] <= PRESENT_NS);
     }
 
     /** @return true if the member last introduced itself with another machine. */

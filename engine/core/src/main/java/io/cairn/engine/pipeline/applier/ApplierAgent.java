@@ -467,6 +467,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         timestampMs = cursor.timestampMs();
         appliedTerm = cursor.term();
         chain = cursor.chain();
+        divergence.erase(reply);
         reply.wrap(body, 0, body.capacity());
         sessions.expire(timestampMs);
         final int type = cursor.type();
@@ -565,6 +566,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             return awaitOrRefuse(ticket, QueryDescriptor.clientId(buffer, offset), QueryDescriptor.correlationId(buffer, offset));
         }
         final int clientId = QueryDescriptor.clientId(buffer, offset);
+        divergence.erase(reply);
         reply.wrap(body, 0, Math.min(body.capacity(), replies.bodyBytesMax(clientId)));
         try {
             queryLookAhead.look(machine, offset);

@@ -42,6 +42,21 @@ final class DivergenceCheck {
         }
     }
 
+    /**
+     * Zeroes the last reply before its buffer is used again. A machine may leave gaps in a reply, such as padding, and these must not show what
+     * this member answered before.
+     */
+    void erase(final Reply reply) {
+        if (isActive && reply.length() > 0) {
+            reply.buffer().setMemory(reply.offset(), reply.length(), (byte)0);
+        }
+    }
+
+    /** Whether a reply fits, or how much of it, depends on {@code reply.ring.size}, which may differ between members. */
+    private static boolean mayBeShortened(final Reply reply) {
+        return reply.length() > reply.capacity() / 2 || reply.status() == ApplyStatus.RESULT_TOO_LONG || reply.status() == ApplyStatus.REPLY_TOO_LONG;
+    }
+
     void beforeEntry(final long index) {
         if (isActive) {
             effects.beginEntry(index);
@@ -55,8 +70,7 @@ final class DivergenceCheck {
         }
         final int type = entry.type();
         effects.endEntry(type == RecordDescriptor.COMMAND ? reply : null);
-        if (reply.status() == ApplyStatus.RESULT_TOO_LONG || reply.status() == ApplyStatus.REPLY_TOO_LONG) {
-            // Whether a reply fits depends on reply.ring.size, which may differ between members.
+        if (mayBeShortened(reply)) {
             effects.restart(entry.index());
         } else if (type == RecordDescriptor.TICK && (entry.flags() & EntryDescriptor.FLAG_MARK) != 0) {
             effects.mark(entry.index(), entry.term());

@@ -11,6 +11,8 @@ import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * Logs the entries that raise the rules of the state: the version of the machine and, on a single node, the feature level. A single node puts them
  * into the no-op of its term; a leader logs a tick once every member implements a newer version. Owner: the Sequencer.
@@ -20,6 +22,9 @@ import org.agrona.concurrent.UnsafeBuffer;
  * cluster it follows the configuration of feature level 2, at which older programs stop.
  */
 final class RulesEntries {
+    /** Normally a commit or two. A full log must not hold commands for ever: they get its error instead. */
+    private static final long PENDING_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+
     private final RaftCore core;
     private final Configurations configurations;
     private final PipelinePositions positions;
@@ -30,6 +35,8 @@ final class RulesEntries {
     private final UnsafeBuffer payload = new UnsafeBuffer(new byte[EntryDescriptor.RULES_LENGTH]);
     private long loggedTerm;
     private int loggedVersion;
+    private boolean isDue;
+    private long dueSinceNs;
     private boolean isPending;
 
     RulesEntries(final MemberCore member, final PeerMachines peers, final PipelinePositions positions, final LogTail tail) {
@@ -51,6 +58,8 @@ final class RulesEntries {
 
     /** @return 1 if this leader has appended an entry that raises the version, else 0. */
     int appendDue(final long nowNs) {
+        dueSinceNs = isDue ? dueSinceNs : nowNs;
+        isDue = false;
         isPending = false;
         if (peers == null || ownVersion == 0 || !core.acceptsCommands()) {
             return 0;
@@ -61,7 +70,8 @@ final class RulesEntries {
         }
         final int level = configurations.current().featureLevel();
         if (level < FeatureLevel.RULES || append(RecordDescriptor.TICK, level, common) == 0) {
-            isPending = true;
+            isDue = true;
+            isPending = nowNs - dueSinceNs < PENDING_NS_MAX;
             return 0;
         }
         loggedTerm = core.term();
