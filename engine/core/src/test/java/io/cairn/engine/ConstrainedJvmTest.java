@@ -44,11 +44,21 @@ final class ConstrainedJvmTest {
 
     /** Cleaning up needs more stack than the step before it when only that step is compiled, which the options make certain. */
     @Test
-    void shouldLeakNoGuardFrameOrDescriptorWhenTheStackOverflowsInARead() throws IOException, InterruptedException {
+    void shouldLeakNoGuardOrFrameWhenTheStackOverflowsInARead() throws IOException, InterruptedException {
         final Properties results = run(THIS_JDK, "stack-overflows", 60_000, "-Xmx256m", "-Dcairn.state.cache.size=16m", "-XX:TieredStopAtLevel=1",
-            "-XX:CompileCommand=exclude,io.cairn.*::exit", "-XX:CompileCommand=exclude,io.cairn.*::release", "-XX:CompileCommand=quiet");
+            "-XX:CompileCommand=quiet", "-XX:CompileCommand=exclude,io.cairn.*::exit");
         assertTrue(number(results, "overflows") > 100, results::toString);
         assertTrue(number(results, "cacheKib") < 20 << 10, results::toString);
+    }
+
+    /** The same for the descriptor of polled reads. Every run checks that no file stays open. */
+    @Test
+    void shouldLeakNoDescriptorWhenTheStackOverflowsInAMiss() throws IOException, InterruptedException {
+        final Properties results = run(THIS_JDK, "stack-overflows", 10_000, "-Xmx256m", "-Dcairn.state.cache.size=1m",
+            "-XX:-TieredCompilation", "-Xbatch", "-XX:CompileThreshold=2000", "-XX:CompileCommand=quiet",
+            "-XX:CompileCommand=compileonly,io.cairn.wal.io.Poll*::*", "-XX:CompileCommand=compileonly,java.*::*",
+            "-XX:CompileCommand=compileonly,org.agrona.*::*", "-XX:CompileCommand=exclude,io.cairn.*::release");
+        assertTrue(number(results, "overflows") > 100, results::toString);
     }
 
     @Test
