@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 
 /**
  * The snapshots of one store. The {@link SnapshotThread} writes them slice by slice; a thread that has to wait for one writes it itself, without a
@@ -72,8 +73,17 @@ final class StoreSnapshots {
             .conclude());
         Tables tables = null;
         try {
+            if (!hasChangelog && store.list().isEmpty() && store.findings().isEmpty()) {
+                store.damage().takeBack(manifest -> true)
+                    .forEach(taken -> LOG.warn("Store {}: the snapshot {} is intact and was taken back", name, taken));
+            }
             final RestoreReport report = store.restoreNewest((pageSize, pageCount) -> SharedCache.newArena());
+            if (!hasChangelog && report.loaded().isEmpty()) {
+                checkNothingLost(directory, report);
+            }
             report.findings().forEach(finding -> LOG.warn("Store {}: {}; an earlier snapshot or the changelog makes up for it", name, finding));
+            store.damage().reportTo(
+                finding -> LOG.warn("Store {}: a snapshot is damaged: {}", name, finding), message -> LOG.warn("Store {}: {}", name, message));
             tables = report.loaded().map(LoadedSnapshot::tables).orElseGet(() -> new Tables(SharedCache.newArena()));
             final StoreSnapshots snapshots =
                 new StoreSnapshots(store, new StorePages(name, settings, tables, report.loaded().isEmpty()), settings.snapshotBytesPerSecond());
@@ -87,6 +97,15 @@ final class StoreSnapshots {
             }
             throw ex;
         }
+    }
+
+    /** A store without a changelog must not start empty in place of its only copy. */
+    private static void checkNothingLost(final StoreDirectory directory, final RestoreReport report) {
+        final Stream<String> setAside = directory.io().list(directory.snapshots()).stream().filter(entry -> entry.endsWith(".damaged"));
+        Stream.concat(report.findings().stream().map(SnapshotFinding::toString), setAside).findFirst().ifPresent(damage -> {
+            throw new IllegalStateException("its snapshots are damaged (" + damage +
+                "), and it has no changelog to restore from: bring back a copy, or delete " + directory.snapshots() + " to start empty");
+        });
     }
 
     StorePages pages() {
