@@ -145,8 +145,8 @@ public final class ConfigKeys {
     /** Longest wait for the snapshot at close, ns. */
     public static final ConfigKey SNAPSHOT_CLOSE_TIMEOUT = register(
         ConfigKey.duration("snapshot.close.timeout", "55s").between("1ms", "3600s").zeroIsOff()
-            .doc("How long close waits for a last snapshot, which it takes if 4m of log or pages are new. If the time runs out, the next start " +
-                "replays the log instead.")
+            .doc("How long close waits for a last snapshot, which it takes if 4m of log or pages are new, and always with a custom state " +
+                "machine. If the time runs out, the next start replays the log instead.")
             .cost("Keep it below the time that your service manager allows before it kills the process."));
 
     /** Whether an independent older snapshot is kept. */
