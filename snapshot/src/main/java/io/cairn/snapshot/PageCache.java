@@ -168,4 +168,9 @@ public final class PageCache {
     public long evictionCount() {
         return pool.evictionCount();
     }
+
+    /** @return those of the evicted pages that were read only lately, and left through the 2Q queue. */
+    public long probationEvictionCount() {
+        return pool.probationEvictionCount();
+    }
 }
