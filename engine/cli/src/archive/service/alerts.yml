@@ -61,6 +61,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not write a snapshot, and keeps the log until it can; look for a full disk"
+      - alert: CairnSnapshotDamaged
+        expr: increase(cairn_snapshots_damaged_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found a damaged snapshot; examine its disk"
+      - alert: CairnMemberSick
+        expr: cairn_member_condition >= 4
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "a disk or the state machine of {{ $labels.instance }} does not keep up; /ready and cairn cluster status say why"
+      - alert: CairnDiverged
+        expr: increase(cairn_divergences_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has seen members give different results; cairn cluster status names them and the entries"
       - alert: CairnDiskSlow
         expr: rate(cairn_force_time_seconds_total[5m]) / rate(cairn_forces_total[5m]) > 0.02
         for: 5m
