@@ -87,7 +87,7 @@ final class SnapshotShelf {
         newestIndex = newest == null ? 0 : newest.index();
         newestBytes = newest == null ? 0 : newest.storedBytes();
         releasableIndex = keepsFallback ? catalog.releasableIndex(trailingEntries) : Math.max(0, newestIndex - trailingEntries);
-        releasedIndex = Math.max(releasedIndex, keepsFallback ? releasableIndex : 0);
+        releasedIndex = Math.max(releasedIndex, releasableIndex);
         measure();
     }
 
