@@ -24,6 +24,8 @@ import java.util.concurrent.locks.LockSupport;
 final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private static final byte[] NOTHING = new byte[0];
     private static final int UNKNOWN = -1;
+    /** How members in invoker mode, of every release, begin their refusal. */
+    private static final String INVOKER_REFUSAL = "this member is driven by its application";
     private static final long KEEP_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(20);
@@ -47,8 +49,8 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private String target;
     private long askedNs;
     private boolean isPaused;
-    /** Who answered that it does not know the request. */
-    private final Set<String> older = new HashSet<>();
+    /** Members that do not know the request, or never hold a version. */
+    private final Set<String> withoutVersions = new HashSet<>();
     private final Set<String> ofOtherHistory = new HashSet<>();
 
     MemberVersion(final RemoteAgent agent, final int kind, final long historyId, final long timeoutNs) {
@@ -79,6 +81,9 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             }
             if (reply != null && reply.code() == UNKNOWN) {
                 throw new KeyValueException(ApplyStatus.MALFORMED, "the members are of a version that holds no state for readers: read pages");
+            }
+            if (reply != null && reply.code() == VersionReply.ELSEWHERE) {
+                throw new KeyValueException(ReplyStatus.UNSUPPORTED, "members in invoker mode serve no iterators: read pages, or use scan");
             }
             final boolean isLate = System.nanoTime() - startNs > timeoutNs;
             if ((wasOver || isLate) && versionId == 0 && otherHistoryId != 0) {
@@ -179,15 +184,15 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         isQueued = false;
         final VersionReply decoded = VersionReply.decode(bytes);
         final VersionReply reply = decoded != null ? decoded : VersionReply.without(UNKNOWN, "member " + target + " is of an older version");
-        if (reply.code() == UNKNOWN) {
-            older.add(target);
+        if (reply.code() == UNKNOWN || kind == VersionRequest.STATE && reply.text().startsWith(INVOKER_REFUSAL)) {
+            withoutVersions.add(target);
         }
         if (current.isLast()) {
             isOver = true;
         } else if (reply.code() == VersionReply.OK) {
             versionId = reply.versionId();
             give(reply);
-        } else if (older.containsAll(agent.targets())) {
+        } else if (withoutVersions.containsAll(agent.targets())) {
             give(reply);
         } else {
             onLost(reply.text(), false, nowNs);
