@@ -1,18 +1,27 @@
 package io.cairn.engine;
 
 import io.cairn.engine.cluster.replication.MemberControl;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ProcessLimits;
+import io.cairn.engine.embedded.ClientLink;
+import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.node.backup.BackupSession;
 import io.cairn.engine.node.storage.NodeState;
+import io.cairn.engine.pipeline.Pipeline;
+import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.TreeVerifier;
+import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;
 
 import java.nio.file.Path;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -96,6 +105,57 @@ public final class EngineAccess {
      */
     public static boolean isRebuilding(final StorageEngine engine) {
         return engine.storage().state().tables().arena().memory().isDamaged() || engine.positions().rebuiltIndex.get() >= 0;
+    }
+
+    /**
+     * @param engine driven by {@code driver}.
+     * @param isOpen false once the client is to find the engine closed.
+     * @param driver called while the client waits.
+     * @return the link of a new client.
+     */
+    public static ClientLink link(final StorageEngine engine, final BooleanSupplier isOpen, final Runnable driver) {
+        final Pipeline pipeline = engine.pipeline();
+        final int inFlightMax = (int)engine.configuration().integer(ConfigKeys.CLIENT_INFLIGHT_MAX);
+        final ClientChannel channel = pipeline.register(inFlightMax);
+        return new ClientLink(
+            pipeline.ingress(), channel, inFlightMax, isOpen, () -> !isOpen.getAsBoolean(), () -> { }, driver,
+            () -> pipeline.clients().unregister(channel));
+    }
+
+    /**
+     * @param engine   driven by the caller's thread.
+     * @param isOpen   false once the reader is to find the engine closed.
+     * @param isMember of a cluster.
+     * @param answered counts the reads.
+     * @return a reader of the live state.
+     */
+    public static LocalReads localReads(final StorageEngine engine, final BooleanSupplier isOpen, final boolean isMember, final LongAdder answered) {
+        final int replyBytesMax = (int)engine.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8 - ReplyDescriptor.HEADER_LENGTH;
+        return new LocalReads(() -> isOpen.getAsBoolean() ? engine.storage().state().views().live() : null, isMember, replyBytesMax, answered);
+    }
+
+    /**
+     * @param engine driven by the caller's thread.
+     * @return how often it has found that members have diverged.
+     */
+    public static long divergenceCount(final StorageEngine engine) {
+        return engine.pipeline().counts().divergences.get();
+    }
+
+    /**
+     * @param engine driven by the caller's thread.
+     * @return its snapshots.
+     */
+    public static SnapshotStore snapshots(final StorageEngine engine) {
+        return engine.storage().snapshots();
+    }
+
+    /**
+     * @param engine with a page cache.
+     * @return pages that it has evicted from the 2Q queue of pages that were read once.
+     */
+    public static long probationEvictionCount(final StorageEngine engine) {
+        return engine.storage().cache().probationEvictionCount();
     }
 
     /**

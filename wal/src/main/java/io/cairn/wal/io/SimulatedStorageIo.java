@@ -310,6 +310,19 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
+     * The disk as a volume that is detached and attached again leaves it: as after a power loss, but the machine has not rebooted. This one is not
+     * touched.
+     *
+     * @param seed of what survives.
+     * @return another disk with no handles, no faults, the same boot id.
+     */
+    public SimulatedStorageIo afterLostPages(final long seed) {
+        final SimulatedStorageIo after = afterPowerLoss(seed);
+        after.boots = boots;
+        return after;
+    }
+
+    /**
      * The disk as the death of this process leaves it: everything that was written or stored is there, forced or not. This one is not touched.
      *
      * @return another disk with no handles, no faults, the same boot id.

@@ -149,6 +149,19 @@ final class SimulatedStorageIoTest {
     }
 
     @Test
+    void shouldKeepTheBootIdWhenPagesAreLostWithoutAReboot() {
+        created(4096, (byte)1).map(0, 4096, true).buffer().putByte(9, (byte)9);
+        final Set<Byte> found = new HashSet<>();
+        for (int seed = 0; seed < SEEDS; seed++) {
+            try (SimulatedStorageIo after = io.afterLostPages(seed)) {
+                assertEquals(io.bootId(), after.bootId());
+                found.add(after.byteAt(FILE, 9));
+            }
+        }
+        assertEquals(Set.of((byte)1, (byte)9), found);
+    }
+
+    @Test
     void shouldThrowFromAnOperationOnWhenPowerFailsThere() {
         created(4096, (byte)1);
         final StorageFile file = io.open(FILE, OpenMode.READ_WRITE);

@@ -98,7 +98,7 @@ final class BackupChecker {
     }
 
     private static boolean isServing(final SimulatedMember member) {
-        return member.isAwake() && member.engine().isServing() && member.engine().appliedIndex() > 0;
+        return member.isAwake() && member.hasState() && member.engine().appliedIndex() > 0;
     }
 
     private void injectFault() {
@@ -194,6 +194,7 @@ final class BackupChecker {
             .includeLog(includesLog).retain(retain).progress((name, copiedBytes, allBytes) -> pause.run());
         host.event("backup of member " + member.id() + " begins");
         try {
+            member.errors().productRuns(true);
             EngineAccess.takeBackup(backup, engine, random.nextBoolean(), pause);
             disk.losePowerAt(Long.MAX_VALUE);
             host.event("backup succeeds");
@@ -206,6 +207,8 @@ final class BackupChecker {
             lastFailure = ex;
             disk.processCrash();
             coverage.add(Coverage.Event.BACKUP_FAILED);
+        } finally {
+            member.errors().productRuns(false);
         }
         host.event("backup fails: " + lastFailure);
         return null;
@@ -216,6 +219,7 @@ final class BackupChecker {
     }
 
     private void pause(final SimulatedMember member, final StorageEngine engine, final long deadlineNs) {
+        member.errors().productRuns(false);
         do {
             try {
                 host.advance();
@@ -227,6 +231,7 @@ final class BackupChecker {
                 throw new Aborted();
             }
         } while (!member.isAwake());
+        member.errors().productRuns(true);
     }
 
     private BackupImage.Restored open(final BackupImage image) {

@@ -54,7 +54,7 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
         final MutableLong nowNs = new MutableLong(startNs);
         final Coverage uncounted = new Coverage();
         final SimulatedNetwork network = new SimulatedNetwork(1, mix, random, nowNs::get, uncounted, message -> true);
-        final SimulatedMember member = new SimulatedMember(0, mix, random, network, nowNs::get, uncounted, new KeyValueUnderTest());
+        final SimulatedMember member = new SimulatedMember(0, mix, random, network, nowNs::get, uncounted, new KeyValueUnderTest(mix.variant()));
         restoreTo(member, random);
         member.launch();
         final StorageEngine engine = member.engine();
@@ -69,7 +69,8 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
         if (dependsOnTime) {
             checkLogTime(member);
         }
-        return new Restored(recoveryIndex - 1, Rows.of(engine));
+        // Recovery as a cluster has appended a configuration.
+        return new Restored(mix.variant().isSingleNode() ? recoveryIndex : recoveryIndex - 1, Rows.of(engine));
     }
 
     /** Log time has moved on by the age of the backup, so keys that expired meanwhile stay expired. */

@@ -11,6 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Threads: {@link #run} by one; what it counts is guarded by this object.
  */
 final class Campaign {
+    /** So many runs must meet every kind of fault and reach every path. */
+    private static final int COMPLETE_RUNS = 200;
+
     private final long last;
     private final long deadlineNs;
     private final int workers;
@@ -114,6 +117,11 @@ final class Campaign {
         } else if (isTracing) {
             traces.put(seed, simulation.trace());
         }
+    }
+
+    /** @return the faults and paths that were never reached; none if there were too few runs to expect all. */
+    synchronized List<Coverage.Event> unreached() {
+        return runs < COMPLETE_RUNS ? List.of() : coverage.missing();
     }
 
     synchronized Coverage coverage() {

@@ -26,6 +26,7 @@ final class ClusterInvariants {
 
     private final List<SimulatedMember> members;
     private final boolean isForced;
+    private final boolean isSingleNode;
     private final Coverage coverage;
     private final Promises promises = new Promises();
     private final Long2LongHashMap committedTerms = new Long2LongHashMap(NONE);
@@ -46,6 +47,7 @@ final class ClusterInvariants {
         this.members = members;
         this.coverage = coverage;
         isForced = "group".equals(mix.durability());
+        isSingleNode = mix.variant().isSingleNode();
         final int all = mix.members() + mix.spares();
         committed = new long[all];
         acknowledged = new long[all];
@@ -249,7 +251,7 @@ final class ClusterInvariants {
     }
 
     private boolean hasState(final int id) {
-        return engine(id) != null && engine(id).isServing() && !EngineAccess.isRebuilding(engine(id));
+        return members.get(id).hasState();
     }
 
     /** Of no meaning if it meets a damaged page: the member is rebuilding its state then. */
@@ -317,6 +319,9 @@ final class ClusterInvariants {
         if (disks[id] != member.diskCount()) {
             disks[id] = member.diskCount();
             acknowledged[id] = 0;
+        }
+        if (isSingleNode) {
+            acknowledged[id] = committedIndex;
         }
         // One bit of the log leaves evidence enough: it ends where it did, with what is damaged held as such, or it knows that its end is lost.
         if (member.isProvable() && log.lastIndex() < acknowledged[id] && !(member.isWeak() && log.repairs().isEndLost())) {

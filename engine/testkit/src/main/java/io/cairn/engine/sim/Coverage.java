@@ -118,13 +118,40 @@ final class Coverage {
         WRITE_ROLLED_BACK,
         OLD_SESSION_REFUSED,
         OLD_WATCH_REFUSED,
+        SINGLE_NODE_STARTED,
+        SNAPSHOT_BY_ENTRIES,
+        SNAPSHOT_BY_BYTES,
+        SNAPSHOT_BY_RATIO,
+        SNAPSHOT_BY_INTERVAL,
+        SNAPSHOT_BY_DIRTY_PAGES,
+        SNAPSHOT_BY_REPLAY_OR_IDLENESS,
+        FULL_MERGE,
+        PARTIAL_MERGE,
+        PAGE_EVICTED_BY_2Q,
+        CALLER_THREAD_READ,
+        ROW_READ_BACK,
+        TRANSACTION_COMMITTED,
+        TRANSACTION_RETRIED,
+        NO_DESCRIPTORS,
+        PERMISSION_DENIED,
+        TRANSIENT_IO_ERROR,
+        START_DURING_ERRORS,
+        RESTART_AFTER_ERRORS,
+        RESTART_NEEDED_AFTER_ERRORS,
+        PAGES_LOST_WITHOUT_A_REBOOT,
+        PROGRESS_BESIDE_A_HANGING_DISK,
+        PROGRESS_BESIDE_A_FULL_SNAPSHOT_DISK,
+        SICK_LEADER_REPLACED,
+        WATCH_LEFT_A_SICK_MEMBER,
+        MACHINE_UPGRADED,
         LEFT_TO_A_PERSON,
         HEALED
     }
 
     /** Not done to anybody, but what may come of it: counted, and not expected. */
     private static final Set<Event> CONSEQUENCES = EnumSet.of(
-        Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT);
+        Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT,
+        Event.RESTART_NEEDED_AFTER_ERRORS);
 
     private final long[] counts = new long[Event.values().length];
     private final Map<Event, Long> runs = new EnumMap<>(Event.class);

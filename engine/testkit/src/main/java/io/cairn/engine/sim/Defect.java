@@ -15,11 +15,13 @@ import java.util.stream.Stream;
  * @param seedsMax  seeds within which it must be caught.
  * @param where     which seeds count: those whose mix has the faults that the mistake is about.
  * @param firstSeed where the search begins. A seed that has caught it is likely to do so again, even when the product has changed.
+ * @param reduction what its runs leave out.
  */
-record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where, int firstSeed) {
+record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where, int firstSeed, Reduction reduction) {
     private static final String RAFT = "engine/core:io/cairn/engine/raft/";
     private static final String REPLICATION = "engine/core:io/cairn/engine/cluster/replication/";
     private static final String CACHE = "snapshot:io/cairn/snapshot/cache/";
+    private static final String EMBEDDED = "engine/core:io/cairn/engine/embedded/";
     private static final String PIPELINE = "engine/core:io/cairn/engine/pipeline/";
 
     Defect(final String name, final String source, final String from, final String to, final int seedsMax) {
@@ -27,11 +29,16 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
     }
 
     Defect(final String name, final String source, final String from, final String to, final int seedsMax, final Predicate<FaultMix> where) {
-        this(name, source, from, to, seedsMax, where, 1);
+        this(name, source, from, to, seedsMax, where, 1, Reduction.BASIC);
     }
 
     private Defect startingAt(final int seed) {
-        return new Defect(name, source, from, to, seedsMax, where, seed);
+        return new Defect(name, source, from, to, seedsMax, where, seed, reduction);
+    }
+
+    /** It is in code that only a {@link Variant} reaches. */
+    private Defect withVariants() {
+        return new Defect(name, source, from, to, seedsMax, where, firstSeed, Reduction.NONE);
     }
 
     /** No member dies or is held up by its disk, so that a long chain of events is not cut short. */
@@ -48,14 +55,21 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             mix.partitionMeanNs() > 0 && mix.partitionMeanNs() < 400 * Timeline.MS;
     }
 
-    /** @return the same one, to be caught within no more seeds than that. */
-    Defect within(final int seeds) {
-        return new Defect(name, source, from, to, Math.min(seeds, seedsMax), where, firstSeed);
+    /** One of three members often loses pages, and another lags behind the leader. */
+    private static boolean isLosingPages(final FaultMix mix) {
+        return mix.variant().isLostPages() && !"group".equals(mix.durability()) && mix.members() == 3 && mix.weak() != 0 && mix.spares() == 0 &&
+            mix.damageShare() == 0 && mix.moments().blackoutMeanNs() > 0 && mix.moments().blackoutMeanNs() < 700 * Timeline.MS &&
+            mix.timeoutMaxMs() < 250 && mix.variant().passingErrorMeanNs() == 0;
     }
 
-    /** All that must be caught, the last five where several rare things meet. */
+    /** @return the same one, to be caught within no more seeds than that. */
+    Defect within(final int seeds) {
+        return new Defect(name, source, from, to, Math.min(seeds, seedsMax), where, firstSeed, reduction);
+    }
+
+    /** All that must be caught. */
     static List<Defect> all() {
-        return Stream.concat(common().stream(), rare().stream()).toList();
+        return Stream.of(common(), ofVariants(), rare()).flatMap(List::stream).toList();
     }
 
     private static List<Defect> common() {
@@ -148,6 +162,34 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "sessions != null && sessions.flushReplies()", "false", 60),
             new Defect("skip-the-log-after-a-rebuild", PIPELINE + "applier/ApplierAgent.java", "        applied = next.index();",
                 "        applied = Math.max(applied, next.index());", 60, FaultMix::hasPageDamage));
+    }
+
+    private static List<Defect> ofVariants() {
+        return Stream.of(
+            new Defect("evict-a-dirty-page-from-the-2q-queue", CACHE + "CachedPages.java",
+                "entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absent(TRIED))",
+                "entry > 0 && replace(pageId, entry, absent(TRIED))", 60, mix -> mix.variant().isSingleNode() && mix.variant().isLargeState()),
+            new Defect("read-past-the-write-buffer-on-the-callers-thread", EMBEDDED + "LocalReads.java",
+                "state.bufferedValue(version, tableId, key)", "null", 60, mix -> mix.variant().isSingleNode() && mix.variant().isPermanentKeys()),
+            new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "TransactionTable.java",
+                "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode()),
+            new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", "snapshot:io/cairn/snapshot/CatalogReader.java",
+                "        final Findings found = new Findings(name);",
+                "final Findings found = new Findings(name); final Path own = dir.resolve(name); " +
+                    "try { SnapshotVerifier.readManifest(io, own, new Findings(name)); } catch (final io.cairn.wal.io.StorageException e) { " +
+                    "io.list(own).forEach(file -> io.delete(own.resolve(file))); io.delete(own); return; }", 60,
+                mix -> mix.variant().isSingleNode() && mix.variant().passingErrorMeanNs() > 0 && mix.trailingEntries() <= 100),
+            new Defect("lead-on-with-a-sick-disk", RAFT + "SickMember.java", "leader.transfer(successor);", "", 60,
+                mix -> mix.variant().isSickDisk() && !mix.variant().isUpgrade() && mix.members() >= 3 && mix.weak() == 0),
+            new Defect("count-the-vote-of-a-member-that-may-have-lost-pages", RAFT + "Quorum.java", "isMajority(voters, granted & ~unsure)",
+                "isMajority(voters, granted)", 400, Defect::isLosingPages).startingAt(26_238),
+            new Defect("replay-under-the-version-of-the-code", PIPELINE + "applier/EntryApplication.java",
+                "appliedSessions;\n        entry.rules(sessions.featureLevel(), sessions.machineVersion());",
+                "appliedSessions;\n        entry.rules(sessions.featureLevel(), machine.version());", 60, mix -> mix.variant().isUpgrade()),
+            new Defect("switch-the-version-before-all-members-have-it", PIPELINE + "sequencer/RulesEntries.java",
+                "peers.commonVersion(configurations.current().membership().members(), nowNs)", "ownVersion", 60,
+                mix -> mix.variant().isUpgrade() && mix.members() > 1))
+            .map(Defect::withVariants).toList();
     }
 
     private static List<Defect> rare() {

@@ -5,6 +5,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
+import java.lang.reflect.Method;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URL;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -189,14 +191,15 @@ final class Defects {
     Caught hunt(final Defect defect) throws IOException, ReflectiveOperationException {
         final long startNs = System.nanoTime();
         try (URLClassLoader loader = load(defect)) {
-            final Class<?> simulate = loader.loadClass(Simulate.class.getName());
+            final Method simulate = loader.loadClass(Simulate.class.getName()).getDeclaredMethod("failure", long.class, Set.class);
+            simulate.setAccessible(true);
             int tried = 0;
             for (int seed = defect.firstSeed(); tried < defect.seedsMax(); seed++) {
-                if (!defect.where().test(FaultMix.of(seed))) {
+                if (!defect.where().test(FaultMix.of(seed, defect.reduction()))) {
                     continue;
                 }
                 tried++;
-                final String failure = (String)simulate.getMethod("failure", long.class).invoke(null, (long)seed);
+                final String failure = (String)simulate.invoke(null, (long)seed, defect.reduction().without());
                 if (failure != null) {
                     return new Caught(defect, seed, tried, failure.lines().findFirst().orElse(""), (System.nanoTime() - startNs) / 1e9);
                 }

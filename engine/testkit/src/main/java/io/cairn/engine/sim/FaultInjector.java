@@ -241,8 +241,8 @@ final class FaultInjector {
                 for (int i = 0; i < LINK_REQUESTS_MAX && correlationId >= 0; i++) {
                     final int keyLength = text.putStringWithoutLengthAscii(0, "f" + chances.nextInt(FLOOD_KEYS));
                     text.putLong(8, chances.nextLong());
-                    correlationId = client.put(
-                        0, key.wrap(text, 0, keyLength), value.wrap(text, 8, FLOOD_VALUE_LENGTH), 1 + chances.nextInt(2_000));
+                    final int ttlMs = mix.variant().isPermanentKeys() ? 0 : 1 + chances.nextInt(2_000);
+                    correlationId = client.put(0, key.wrap(text, 0, keyLength), value.wrap(text, 8, FLOOD_VALUE_LENGTH), ttlMs);
                 }
                 if (correlationId == ReplyStatus.BACK_PRESSURED) {
                     coverage.add(Coverage.Event.RING_FULL);

@@ -44,6 +44,7 @@ import java.util.SplittableRandom;
  * @param clocks           how wrong wall clocks are.
  * @param features         what runs besides the clients' basic operations.
  * @param cache            how few pages members keep in memory, and what happens to the others.
+ * @param variant          how the run differs from a cluster with fixed settings.
  */
 record FaultMix(
     int members,
@@ -83,7 +84,8 @@ record FaultMix(
     Bounds bounds,
     Clocks clocks,
     Features features,
-    Cache cache) {
+    Cache cache,
+    Variant variant) {
 
     private static final int MESSAGE_BYTES_MIN = 256;
     private static final long TURN_NS = 10_000_000;
@@ -93,6 +95,8 @@ record FaultMix(
     /** Three of them. */
     static final long DAYS_MS = 259_200_000L;
     private static final int AGENTS = 5;
+    /** A smaller cache has no 2Q queue. */
+    private static final int TWO_QUEUE_PAGES_MIN = 1_024;
 
     /**
      * Deaths that come right when something was said, since what matters is what is left of it then.
@@ -225,7 +229,29 @@ record FaultMix(
 
     /** @return what the simulation of a seed draws. */
     static FaultMix of(final long seed) {
-        return draw(new SplittableRandom(seed).split());
+        return of(seed, Reduction.NONE);
+    }
+
+    static FaultMix of(final long seed, final Reduction reduction) {
+        return reduction.of(draw(new SplittableRandom(seed).split())).withVariant();
+    }
+
+    /** @return this mix without what its variant excludes. */
+    FaultMix withVariant() {
+        final boolean isSingle = variant.isSingleNode();
+        final boolean isLarge = variant.isLargeState();
+        // The checkers of the features copy the whole state again and again, and know only the key-value machine.
+        final Features kept = isLarge || variant.isUpgrade() ? Features.NONE : features;
+        // A version is switched only when every member is there with the new code.
+        final boolean mayLoseMembers = !variant.isUpgrade();
+        final int pages = !isLarge ? cache.cachePages() : isSingle ? TWO_QUEUE_PAGES_MIN : 4 * cache.cachePages();
+        return new FaultMix(
+            isSingle ? 1 : members, clients, durability, loss, duplication, corruption, delay, delayMaxNs, latencyNs, refusal,
+            isSingle ? 0 : partitionMeanNs, crashMeanNs, powerShare, midwayShare, pauseMeanNs, clockMeanNs, isClockDrifting, closeShare,
+            diskFaultMeanNs, snapshotEntries, timeoutMinMs, timeoutMaxMs, isSingle ? 0 : spares, trailingEntries, sessionTimeoutMs,
+            isSingle ? 0 : weak, damageShare, blankShare, fullMeanNs, changeMeanNs, isChanging && !isSingle && mayLoseMembers,
+            isSingle ? 0 : standing, isQuorumAlone && mayLoseMembers, moments, bounds, clocks, kept,
+            new Cache(pages, cache.pageFlipMeanNs(), cache.readErrorMeanNs()), variant);
     }
 
     static FaultMix draw(final SplittableRandom random) {
@@ -275,7 +301,8 @@ record FaultMix(
             Bounds.draw(random),
             Clocks.draw(random),
             Features.draw(random),
-            Cache.draw(random));
+            Cache.draw(random),
+            Variant.draw(random));
     }
 
     /**
@@ -286,7 +313,8 @@ record FaultMix(
         return new FaultMix(
             1, clients, durability, loss, duplication, corruption, delay, delayMaxNs, latencyNs, refusal, partitionMeanNs, crashMeanNs, powerShare,
             midwayShare, pauseMeanNs, 0, false, closeShare, diskFaultMeanNs, snapshotEntries, timeoutMinMs, timeoutMaxMs, Math.min(2, members - 1),
-            trailingEntries, sessionTimeoutMs, 0, 0, 0, fullMeanNs, 100 * MS, true, 0, false, moments, bounds, new Clocks(0, 0, 0), features, cache);
+            trailingEntries, sessionTimeoutMs, 0, 0, 0, fullMeanNs, 100 * MS, true, 0, false, moments, bounds, new Clocks(0, 0, 0), features, cache,
+            variant);
     }
 
     /** As many members as can be lost for good while the others go on. */

@@ -11,6 +11,9 @@ import java.util.SplittableRandom;
  * <p>Owner: one thread.
  */
 final class FaultSchedule {
+    private static final long HANG_MEAN_NS = 1_000 * Timeline.MS;
+    private static final long UPGRADE_MEAN_NS = 800 * Timeline.MS;
+
     private final Timeline timeline;
     private final RandomStreams random;
     private final Coverage coverage;
@@ -26,6 +29,9 @@ final class FaultSchedule {
     private long diskAtNs;
     private long fullAtNs;
     private long changeAtNs;
+    private long errorsAtNs;
+    private long hangAtNs;
+    private long upgradeAtNs;
     private long snapshotMessages;
 
     FaultSchedule(final SimulatedCluster.Shared shared, final SplittableRandom schedule) {
@@ -47,6 +53,9 @@ final class FaultSchedule {
         diskAtNs = next(mix.diskFaultMeanNs());
         fullAtNs = next(mix.fullMeanNs());
         changeAtNs = next(mix.changeMeanNs());
+        errorsAtNs = next(mix.variant().passingErrorMeanNs());
+        hangAtNs = next(mix.variant().isSickDisk() ? HANG_MEAN_NS : 0);
+        upgradeAtNs = next(mix.variant().isUpgrade() ? UPGRADE_MEAN_NS : 0);
     }
 
     void injectDueFaults() {
@@ -84,6 +93,7 @@ final class FaultSchedule {
                 timeline.event("the disk of member " + id + " fails soon");
             }
         }
+        injectFaultsOfVariant();
         fillDisksAndChangeMembers();
         cluster.injector.fault();
         cluster.views.step();
@@ -96,6 +106,42 @@ final class FaultSchedule {
         }
         if (random.current().nextInt(4_000) == 0) {
             clients.get(random.current().nextInt(clients.size())).crash();
+        }
+    }
+
+    private void injectFaultsOfVariant() {
+        if (timeline.nowNs() >= errorsAtNs) {
+            errorsAtNs = next(mix.variant().passingErrorMeanNs());
+            if (cluster.beginFault()) {
+                beginErrors(random.current());
+            }
+        }
+        if (timeline.nowNs() >= upgradeAtNs) {
+            upgradeAtNs = next(UPGRADE_MEAN_NS / members.size());
+            if (cluster.beginFault()) {
+                cluster.upgrade(any());
+            }
+        }
+        if (timeline.nowNs() >= hangAtNs) {
+            hangAtNs = next(HANG_MEAN_NS);
+            if (cluster.beginFault()) {
+                final int id = victim();
+                final long forNs = random.current().nextLong(2 * HANG_MEAN_NS);
+                members.get(id).hooks().block(random.current().nextBoolean() ? MemberHooks.SYNCER : MemberHooks.ALL_THAT_WRITE, forNs);
+                timeline.event("the disk of member " + id + " hangs for " + forNs / Timeline.MS + " ms");
+            }
+        }
+    }
+
+    /** On one member or on all, and often across a restart. */
+    private void beginErrors(final SplittableRandom chances) {
+        final PassingErrors.Period period = PassingErrors.Period.draw(chances, timeline.nowNs());
+        for (final SimulatedMember member : chances.nextInt(3) == 0 ? members : List.of(any())) {
+            member.errors().begin(period, chances.split());
+            timeline.event("member " + member.id() + " has errors: " + period);
+            if (member.isAwake() && chances.nextInt(3) == 0) {
+                cluster.restart(member);
+            }
         }
     }
 
@@ -156,8 +202,7 @@ final class FaultSchedule {
         }
         final StorageEngine engine = member.engine();
         if (random.current().nextDouble() < mix.closeShare()) {
-            timeline.close(member::close);
-            cluster.onGone(id, engine, "is closed");
+            cluster.restart(member);
         } else {
             member.crash();
             if (member.isUp()) {

@@ -34,6 +34,7 @@ final class FeatureScenario {
     private final Host host;
     private final AcknowledgedWrites acknowledged;
     private final List<Mirror> mirrors = new ArrayList<>();
+    private Application application;
     private BackupChecker backups;
     private BackupChecker backupsOfLostCluster;
     private long restoredIndex;
@@ -59,6 +60,13 @@ final class FeatureScenario {
         backups = features.backupMeanNs() == 0 ? null : newBackups();
     }
 
+    /** Adds an {@link Application} if the variant of the run has one. */
+    void addApplication(final SimulatedCluster.Shared shared, final SplittableRandom own) {
+        if (shared.machine().isKeyValue() && (mix.variant().isApplication() || mix.variant().isLargeState())) {
+            application = new Application(shared, mix, own, host);
+        }
+    }
+
     private BackupChecker newBackups() {
         return new BackupChecker(members, mix, random.split(), acknowledged, coverage, host);
     }
@@ -73,8 +81,11 @@ final class FeatureScenario {
         }
     }
 
-    /** Calls {@link Host#advance} while a backup runs, so it must not be called from there. */
-    void stepBackups(final long untilNs) {
+    /** Calls {@link Host#advance} while a backup runs or the application waits, so it must not be called from there. */
+    void stepBlockingCalls(final long untilNs) {
+        if (application != null) {
+            application.step(untilNs);
+        }
         if (backups != null) {
             backups.step(untilNs);
         }
@@ -85,6 +96,10 @@ final class FeatureScenario {
         final List<SimulatedMember> core = current.get();
         if (features.isMixedWrites()) {
             acknowledged.check(Rows.of(core.get(0).engine()), Long.MAX_VALUE, "the final state");
+        }
+        if (application != null) {
+            application.disconnect();
+            application.verify(Rows.of(core.get(0).engine()));
         }
         mirrors.forEach(mirror -> mirror.follow(core.get(random.nextInt(core.size()))));
         if (features.isExpiryBurst() && backupsOfLostCluster == null) {
@@ -113,6 +128,9 @@ final class FeatureScenario {
         restoredIndex = restored.index();
         acknowledged.onRestored(restoredIndex);
         mirrors.forEach(Mirror::onRestored);
+        if (application != null) {
+            application.onRestored(restored.rows());
+        }
         backupsOfLostCluster = backups;
         backups = newBackups();
         coverage.add(Coverage.Event.CLUSTER_RESTORED);

@@ -7,6 +7,7 @@ import io.cairn.fsm.page.DamagedPageException;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * What must hold once all faults are healed: clients make progress, members reach the same state, and they close without a leak.
@@ -15,6 +16,8 @@ import java.util.List;
  */
 final class FinalChecks {
     private static final long PROGRESS_MAX_NS = 30_000 * Timeline.MS;
+    /** Time that members get to recover from passing errors without a restart. */
+    private static final long RECOVERY_NS = 3_000 * Timeline.MS;
     private static final long EXTENSION_NS = 10_000 * Timeline.MS;
 
     private final SimulatedCluster.Shared shared;
@@ -24,6 +27,7 @@ final class FinalChecks {
     private final List<SimulatedClient> clients;
     private long backlog = Long.MAX_VALUE;
     private long extendedNs;
+    private long restartNs;
 
     FinalChecks(final SimulatedCluster.Shared shared, final SimulatedCluster cluster) {
         this.shared = shared;
@@ -36,6 +40,7 @@ final class FinalChecks {
     /** @return false if the cluster needs an operator to make progress, and its members say so. */
     boolean runUntilSettled() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
+        restartNs = timeline.nowNs() + RECOVERY_NS;
         final long[] goal = new long[clients.size()];
         for (int i = 0; i < goal.length; i++) {
             goal[i] = clients.get(i).acknowledgedCount() + 5;
@@ -50,13 +55,34 @@ final class FinalChecks {
         }
         final long settledNs = deadlineNs + cluster.mix.replicationNs(lackingMax());
         while (isInTime && !isSettled()) {
-            isInTime = stepWithin(settledNs, "members do not come to the same index");
+            isInTime = stepWithin(settledNs, "members do not come to the same index and version");
+        }
+        // What passing errors have done to the files shows only at the next start. What they have done to the state shows only without one.
+        if (isInTime && members.stream().anyMatch(member -> member.errors().hasHitDisk()) && shared.random().current().nextBoolean()) {
+            restart(PassingErrors::hasHitDisk, Coverage.Event.RESTART_AFTER_ERRORS);
+            final long restartedNs = timeline.nowNs() + PROGRESS_MAX_NS;
+            do {
+                isInTime = stepWithin(restartedNs, "members do not recover from a restart after passing errors");
+            } while (isInTime && !isSettled());
         }
         return isInTime;
     }
 
+    private void restart(final Predicate<PassingErrors> isChosen, final Coverage.Event event) {
+        restartNs = Long.MAX_VALUE;
+        for (final SimulatedMember member : members) {
+            if (member.isUp() && isChosen.test(member.errors())) {
+                cluster.restart(member);
+                shared.coverage().add(event);
+            }
+        }
+    }
+
     private boolean stepWithin(final long deadlineNs, final String otherwise) {
         cluster.step();
+        if (timeline.nowNs() >= restartNs) {
+            restart(PassingErrors::hasHitProcess, Coverage.Event.RESTART_NEEDED_AFTER_ERRORS);
+        }
         if (timeline.nowNs() < Math.max(deadlineNs, extendedNs)) {
             return true;
         }
@@ -112,7 +138,7 @@ final class FinalChecks {
     }
 
     private boolean isSettled() {
-        if ((timeline.stepCount() & 31) != 0) {
+        if ((timeline.stepCount() & 31) != 0 || !shared.machine().isSettled()) {
             return false;
         }
         final List<SimulatedMember> survivors = survivors();
@@ -184,7 +210,7 @@ final class FinalChecks {
                 if (leaked != 0) {
                     throw new AssertionError("member " + member.id() + " has " + leaked + " live pages that nothing reaches");
                 }
-                timeline.close(member::end);
+                timeline.runBlocking(member::end);
                 final int handles = member.handlesLeft();
                 if (handles != 0) {
                     throw new AssertionError("member " + member.id() + " closed and left " + handles + " files, regions and locks open");

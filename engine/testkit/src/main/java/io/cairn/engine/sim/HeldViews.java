@@ -39,7 +39,8 @@ final class HeldViews {
         this.random = random;
         this.clock = clock;
         this.coverage = coverage;
-        meanNs = mix.bounds().viewMeanNs();
+        // Each view is read twice, from end to end.
+        meanNs = mix.bounds().viewMeanNs() * (mix.variant().isLargeState() ? 10 : 1);
         final int all = mix.members() + mix.spares();
         views = new ReadView[all];
         engines = new StorageEngine[all];
@@ -54,7 +55,7 @@ final class HeldViews {
             if (clock.getAsLong() >= untilNs[id]) {
                 untilNs[id] = clock.getAsLong() + 1 + random.nextLong(2 * meanNs);
                 letGo(id);
-                if (members.get(id).isAwake() && members.get(id).engine().isServing() && !EngineAccess.isRebuilding(members.get(id).engine())) {
+                if (members.get(id).isAwake() && members.get(id).hasState()) {
                     open(id);
                 }
             }

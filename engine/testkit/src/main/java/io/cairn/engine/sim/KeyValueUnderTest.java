@@ -17,8 +17,13 @@ final class KeyValueUnderTest implements MachineUnderTest {
     private static final long BUDGET = 400_000;
 
     private final List<Operation> operations = new ArrayList<>();
+    private final boolean isPermanentKeys;
     private int undecided;
     private long countOffset;
+
+    KeyValueUnderTest(final Variant variant) {
+        isPermanentKeys = variant.isPermanentKeys();
+    }
 
     @Override
     public void configure(final int member, final EngineContext context) {
@@ -27,7 +32,7 @@ final class KeyValueUnderTest implements MachineUnderTest {
 
     @Override
     public Workload newWorkload(final int client, final SplittableRandom random, final LongSupplier clock, final Coverage coverage) {
-        return new KeyValueWorkload(client, random, clock, coverage, operations);
+        return new KeyValueWorkload(client, random, clock, coverage, operations, isPermanentKeys);
     }
 
     @Override
@@ -46,6 +51,11 @@ final class KeyValueUnderTest implements MachineUnderTest {
         rows.table(0).forEach((key, value) ->
             operations.add(new Operation(0, Operation.Kind.PUT, key, null, value.text(), 1, 0, 0, Operation.Outcome.OK, null, null)));
         countOffset -= operations.size();
+    }
+
+    @Override
+    public List<Operation> history() {
+        return operations;
     }
 
     @Override

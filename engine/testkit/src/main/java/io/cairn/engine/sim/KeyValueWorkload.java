@@ -32,6 +32,7 @@ final class KeyValueWorkload implements Workload {
     private final String padding;
     /** Not of many: a member that cannot commit answers no read behind one that waits for a write. */
     private final boolean isReadingBack;
+    private final boolean isPermanentKeys;
     private final LivingKey living;
     private final KeyValueCommands commands = new KeyValueCommands();
     private final KeyValueReplies replies = new KeyValueReplies();
@@ -54,7 +55,13 @@ final class KeyValueWorkload implements Workload {
     private boolean isWritten;
 
     KeyValueWorkload(
-        final int id, final SplittableRandom random, final LongSupplier clock, final Coverage coverage, final List<Operation> history) {
+        final int id,
+        final SplittableRandom random,
+        final LongSupplier clock,
+        final Coverage coverage,
+        final List<Operation> history,
+        final boolean isPermanentKeys) {
+        this.isPermanentKeys = isPermanentKeys;
         this.id = id;
         this.random = random;
         this.clock = clock;
@@ -67,7 +74,7 @@ final class KeyValueWorkload implements Workload {
 
     @Override
     public void next(final int life) {
-        isOfLiving = random.nextInt(6) == 0;
+        isOfLiving = random.nextInt(6) == 0 && !isPermanentKeys;
         if (isOfLiving) {
             kind = living.next() ? Operation.Kind.PUT : Operation.Kind.GET;
             keyText = living.name();

@@ -23,6 +23,7 @@ final class LogTimeJudge {
     private static final double DRIFTING_MS = 60_000;
 
     private final double wrongMaxMs;
+    private final double paceMs;
     private final Coverage coverage;
     /** Generation and index of the last entry of each member, and when it got there: its own, or of a leader whose log time it goes on with. */
     private final long[] seen;
@@ -43,6 +44,8 @@ final class LogTimeJudge {
     LogTimeJudge(final FaultMix mix, final Coverage coverage) {
         this.coverage = coverage;
         wrongMaxMs = mix.isClockDrifting() ? DRIFTING_MS : START_MS;
+        // A single node reads its monotonic clock once per millisecond of its wall clock, which may be almost three of its own.
+        paceMs = mix.variant().isSingleNode() ? 2 * PACE_MS : PACE_MS;
         seen = new long[mix.members() + mix.spares()];
         seenMs = new double[seen.length];
         seenTerm = new long[seen.length];
@@ -88,6 +91,11 @@ final class LogTimeJudge {
         }
     }
 
+    /** Time has passed while a single node started, so the entries that it has logged meanwhile cannot be judged. */
+    void onStartedAlone(final SimulatedMember member) {
+        seen[member.id()] = EngineAccess.log(member.engine()).appendedPosition();
+    }
+
     /** A member starts and cannot know for how long it was off: it goes on from its last entry as if that had just arrived. */
     void onTimeOffLost(final int id, final long nowNs) {
         seenMs[id] = (double)nowNs / NS_PER_MS;
@@ -102,7 +110,7 @@ final class LogTimeJudge {
         final int id, final long newTerm, final double logMs, final double realMs, final double ownMs, final double heardOffsetMs) {
         if (newTerm == term) {
             final double wrongMs = logMs - ownMs - ownOffsetMs;
-            if (Math.abs(wrongMs) > PACE * (ownMs - ownStartMs) + PACE_MS) {
+            if (Math.abs(wrongMs) > PACE * (ownMs - ownStartMs) + paceMs) {
                 throw new AssertionError("log time: member " + id + " leads term " + term + " for " + Math.round(ownMs - ownStartMs) +
                     " ms, and its log time went on by " + Math.round(wrongMs) + " ms more than that");
             }

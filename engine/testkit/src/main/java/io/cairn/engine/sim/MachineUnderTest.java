@@ -1,6 +1,7 @@
 package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.history.Operation;
 
 import java.util.List;
 import java.util.SplittableRandom;
@@ -40,6 +41,26 @@ interface MachineUnderTest {
 
     /** A new history begins with this state. Only the key-value machine is restored. */
     default void onRestored(final Rows rows) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** @return true if that member has yet to be restarted with a new version of the machine. */
+    default boolean runsOldCode(final int member) {
+        return false;
+    }
+
+    /** The member runs the new version from its next start on. */
+    default void installNewCode(final int member) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** @return false while the healed cluster still owes a step of the machine. */
+    default boolean isSettled() {
+        return true;
+    }
+
+    /** @return where a client records the operations that must be linearizable. Only the key-value machine has such a history. */
+    default List<Operation> history() {
         throw new UnsupportedOperationException();
     }
 

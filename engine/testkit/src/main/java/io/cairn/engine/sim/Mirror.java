@@ -52,7 +52,7 @@ final class Mirror {
         }
         final boolean stays = member != null && member.engine() == engine && random.nextInt(MOVE_ONE_OF) > 0;
         final SimulatedMember source = stays ? member : members.get(random.nextInt(members.size()));
-        if (source.isAwake() && source.engine().isServing() && source.engine().appliedIndex() > 0) {
+        if (source.isAwake() && source.hasState() && source.engine().appliedIndex() > 0) {
             dueNs = nowNs + random.nextLong(pauseMaxNs);
             follow(source);
         }

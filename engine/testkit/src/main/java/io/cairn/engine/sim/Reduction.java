@@ -31,10 +31,17 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         "trailingEntries", "sessionTimeoutMs", "weak", "isChanging", "restartMaxNs", "messageBytesMax", "recordMax", "ringSize", "slowAgent",
         "valueLength");
 
+    /** Without the {@link Variant}: a cluster with fixed settings. Recorded seeds use it, so that they keep their meaning. */
+    static final Reduction BASIC = NONE.withoutKinds(kindsOf(Variant.class));
+
     /** @return names of all kinds of faults that a mix can have. */
     static Set<String> kinds() {
+        return kindsOf(FaultMix.class);
+    }
+
+    private static Set<String> kindsOf(final Class<?> mix) {
         final Set<String> kinds = new LinkedHashSet<>();
-        addKinds(FaultMix.class, kinds);
+        addKinds(mix, kinds);
         return kinds;
     }
 

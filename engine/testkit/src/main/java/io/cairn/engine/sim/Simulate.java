@@ -3,6 +3,7 @@ package io.cairn.engine.sim;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Runs many seeds, or one: {@code --seed N}, {@code --seeds A..B}, {@code --minutes M} (from the first seed on, until the time is over),
@@ -63,8 +64,13 @@ public final class Simulate {
      * @return null, or what did not hold.
      */
     public static String failure(final long seed) {
+        return failure(seed, Set.of());
+    }
+
+    /** As {@link #failure(long)}, without some kinds of faults. */
+    static String failure(final long seed, final Set<String> without) {
         try {
-            new Simulation(seed).run();
+            new Simulation(seed, Reduction.NONE.withoutKinds(without)).run();
             return null;
         } catch (final AssertionError ex) {
             return ex.getMessage();

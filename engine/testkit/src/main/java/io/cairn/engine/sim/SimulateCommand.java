@@ -194,11 +194,14 @@ public final class SimulateCommand implements Callable<Integer> {
         }
         out.println(campaign);
         out.println(campaign.coverage());
+        if (!campaign.unreached().isEmpty()) {
+            out.println("never reached, and so not tested: " + campaign.unreached());
+        }
         out.flush();
         if (json != null) {
             write(campaign);
         }
-        return campaign.failures().isEmpty() ? 0 : 1;
+        return campaign.failures().isEmpty() && campaign.unreached().isEmpty() ? 0 : 1;
     }
 
     private void say(final AssertionError failure) {

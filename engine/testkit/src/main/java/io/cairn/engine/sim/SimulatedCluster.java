@@ -33,6 +33,7 @@ final class SimulatedCluster implements FaultInjector.Host {
     private final RandomStreams random;
     private final Coverage coverage;
     private final FeatureScenario features;
+    private final MachineUnderTest machine;
     private final List<SimulatedMember> members;
     private final List<SimulatedClient> clients;
     private final List<StorageEngine> engines = new ArrayList<>();
@@ -53,7 +54,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         members = shared.members();
         clients = shared.clients();
         members.clear();
-        final MachineUnderTest machine = shared.machine();
+        machine = shared.machine();
         final int all = mix.members() + mix.spares();
         invariants = new ClusterInvariants(members, mix, coverage);
         network = new SimulatedNetwork(all, mix, random.current().split(), timeline::readClock, coverage, this::onSent);
@@ -132,8 +133,16 @@ final class SimulatedCluster implements FaultInjector.Host {
         if (logTime.isKeptBy(id) && !members.get(id).setClockBack(logTime.nowMs(timeline.nowNs()))) {
             logTime.onTimeOffLost(id, timeline.nowNs());
         }
-        if (members.get(id).launch()) {
+        if (mix.variant().isSingleNode()) {
+            timeline.runBlocking(members.get(id)::launch);
+        } else {
+            members.get(id).launch();
+        }
+        if (members.get(id).isUp()) {
             invariants.onStarted(id);
+            if (mix.variant().isSingleNode()) {
+                logTime.onStartedAlone(members.get(id));
+            }
             timeline.event("member " + id + " starts");
         } else {
             restartNs[id] = timeline.nowNs() + random.current().nextLong(mix.moments().restartMaxNs());
@@ -167,7 +176,13 @@ final class SimulatedCluster implements FaultInjector.Host {
             return;
         }
         final long before = client.acknowledgedCount();
+        if (driven >= 0) {
+            members.get(driven).errors().productRuns(true);
+        }
         client.step(engines);
+        if (driven >= 0) {
+            members.get(driven).errors().productRuns(false);
+        }
         if (driven >= 0 && members.get(driven).isUp()) {
             onWork(driven);
         }
@@ -228,11 +243,30 @@ final class SimulatedCluster implements FaultInjector.Host {
             members.get(id).healDisk();
             restartNs[id] = timeline.nowNs();
         }
+        members.forEach(this::upgrade);
         // After unclean stops under the other levels, an election may need an answer from every voter.
         if (mix.isQuorumAlone() && "group".equals(mix.durability()) && isFounded && mix.members() > 1) {
             coverage.add(Coverage.Event.QUORUM_ALONE_HEALED);
             for (int left = (mix.members() - 1) / 2; left > 0; left--) {
                 loseForGood(random.current().nextInt(mix.members()));
+            }
+        }
+    }
+
+    /** Closes a member cleanly. It starts again by itself. */
+    void restart(final SimulatedMember member) {
+        final StorageEngine engine = member.engine();
+        timeline.runBlocking(member::close);
+        onGone(member.id(), engine, "is closed");
+    }
+
+    /** Restarts a member with the new version of the machine, unless it has that already. */
+    void upgrade(final SimulatedMember member) {
+        if (machine.runsOldCode(member.id())) {
+            machine.installNewCode(member.id());
+            timeline.event("member " + member.id() + " gets the new code");
+            if (member.isAwake()) {
+                restart(member);
             }
         }
     }

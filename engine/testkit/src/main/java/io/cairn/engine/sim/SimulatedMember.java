@@ -11,6 +11,8 @@ import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.FaultPlan;
@@ -29,6 +31,7 @@ import java.util.function.LongSupplier;
  */
 final class SimulatedMember {
     private static final Path DATA = Path.of("/data");
+    private static final Path SNAPSHOTS = DATA.resolve("snapshots");
     /** The right time when a simulation begins. */
     static final long EPOCH_MS = 1_700_000_000_000L;
     private static final long NS_PER_MS = 1_000_000L;
@@ -49,7 +52,12 @@ final class SimulatedMember {
     private final LongSupplier clock;
     private final Coverage coverage;
     private final MachineUnderTest machine;
+    private final DrawnSettings settings;
+    private final MemberHooks hooks;
+    private final PassingErrors errors;
     private SimulatedStorageIo disk;
+    private FaultPlan diskFault = FaultPlan.NONE;
+    private long mergedCount;
     private StorageEngine engine;
     private ChangeStream stream;
     private long wakeNs;
@@ -90,7 +98,10 @@ final class SimulatedMember {
         this.clock = clock;
         this.coverage = coverage;
         this.machine = machine;
-        disk = newDisk(random.nextLong());
+        settings = DrawnSettings.of(mix);
+        hooks = new MemberHooks(this::nanoTime, settings.thresholdDivisor(), coverage);
+        errors = new PassingErrors(clock, coverage);
+        use(newDisk(random.nextLong()));
         if (mix.isClockDrifting()) {
             ownRate = Math.exp(3 * random.nextDouble() - 2);
             rate = ownRate;
@@ -114,6 +125,26 @@ final class SimulatedMember {
         return new SimulatedStorageIo(seed).seedIds(seed);
     }
 
+    private void use(final SimulatedStorageIo next) {
+        diskFault = FaultPlan.NONE;
+        disk = next.faults((number, operation, path) -> {
+            final StorageException.Kind kind = diskFault.decide(number, operation, path);
+            return kind != null ? kind : errors.decide(number, operation, path);
+        });
+    }
+
+    MemberHooks hooks() {
+        return hooks;
+    }
+
+    boolean isDamaged() {
+        return isDamaged;
+    }
+
+    PassingErrors errors() {
+        return errors;
+    }
+
     private long anyOf(final long maxMs) {
         return maxMs == 0 ? 0 : random.nextLong(-maxMs, maxMs);
     }
@@ -132,6 +163,7 @@ final class SimulatedMember {
         if (engine != null) {
             coverage.add(Coverage.Event.RECORDS_REPAIRED, engine.repairedRecords());
             coverage.add(Coverage.Event.PAGE_EVICTED, EngineAccess.evictionCount(engine));
+            coverage.add(Coverage.Event.PAGE_EVICTED_BY_2Q, EngineAccess.probationEvictionCount(engine));
         }
     }
 
@@ -158,9 +190,9 @@ final class SimulatedMember {
         return true;
     }
 
-    /** Throws unless its disk was damaged. The member rebuilds its state now. */
+    /** Throws unless its disk was damaged or could not be read. The member rebuilds its state now. */
     void expect(final DamagedPageException failure) {
-        if (!isDamaged) {
+        if (!isDamaged && !errors.hasHitProcess()) {
             throw failure;
         }
     }
@@ -180,6 +212,11 @@ final class SimulatedMember {
 
     boolean isUp() {
         return engine != null;
+    }
+
+    /** @return whether checkers can read its state now. */
+    boolean hasState() {
+        return engine != null && engine.isServing() && !EngineAccess.isRebuilding(engine);
     }
 
     boolean isAwake() {
@@ -296,7 +333,7 @@ final class SimulatedMember {
 
     /** The operator gives it an empty disk. */
     private void replaceByBlank() {
-        disk = newDisk(random.nextLong());
+        use(newDisk(random.nextLong()));
         isDamaged = false;
         isFull = false;
         isProvable = true;
@@ -306,44 +343,23 @@ final class SimulatedMember {
 
     /** @return its disk, clocks and settings. */
     EngineContext newContext() {
-        return EngineAccess.newSimulatedContext()
+        return settings.configure(EngineAccess.newSimulatedContext(), mix, id)
             .dataDirectory(DATA)
             .storageIo(disk)
             .handDriven(random.nextLong(), mix.bounds().slowAgent())
-            .clocks(this::epochMs, this::nanoTime)
-            .profile("small")
-            .set("threading.mode", "invoker")
-            .set("durability", mix.durability())
-            .set("wal.segment.size", "64k")
-            .set("wal.record.max", "4k")
-            .set("wal.segments.ahead", "1")
-            .set("state.page.size", Integer.toString(PageDamage.PAGE_BYTES))
-            .set("state.cache.size", mix.cachePagesOf(id) == 0 ? "64m" : Integer.toString(mix.cachePagesOf(id) * PageDamage.PAGE_BYTES))
-            .set("state.extent.size", "64k")
-            .set("state.memory.max", "4m")
-            .set("ingress.ring.size", "64k")
-            .set("reply.ring.size", "64k")
-            .set("client.inflight.max", "16")
-            .set("error.log.size", "16k")
-            .set("cluster.election.timeout.min", mix.timeoutMinMs() + "ms")
-            .set("cluster.election.timeout.max", mix.timeoutMaxMs() + "ms")
-            .set("cluster.heartbeat", mix.timeoutMinMs() / 4 + "ms")
-            .set("snapshot.trigger.entries", Integer.toString(mix.snapshotEntries()))
-            .set("snapshot.trigger.bytes", "0")
-            .set("snapshot.trigger.ratio", "0")
-            .set("snapshot.rate", "0")
-            .set("log.tick.interval", "100ms")
-            .set("log.trailing.entries", Integer.toString(mix.trailingEntries()));
+            .clocks(this::epochMs, hooks);
     }
 
-    /** Makes its restored directory the only member of a new cluster. */
+    /** Makes its restored directory the only member of a new cluster. A single node needs no such step. */
     void recover() {
-        ClusterRecovery.examine(newContext(), id).accept(disk.randomId());
+        if (!mix.variant().isSingleNode()) {
+            ClusterRecovery.examine(newContext(), id).accept(disk.randomId());
+        }
         isRecovered = true;
     }
 
-    /** @return false when it died again on the way. */
-    boolean launch() {
+    /** It may die again on the way. */
+    void launch() {
         MemoryBudget.onLaunch();
         final ClusterContext cluster = new ClusterContext().memberId(id).bootstrap(id < mix.members() && !isRecovered).transport(
             clusterId -> network.connect(id), random.nextLong());
@@ -351,19 +367,20 @@ final class SimulatedMember {
             cluster.member(member, MemberChanges.endpoint(member));
         }
         cluster.member(id, MemberChanges.endpoint(id));
-        final EngineContext context = newContext().cluster(cluster);
+        final EngineContext context = mix.variant().isSingleNode() ? newContext() : newContext().cluster(cluster);
         machine.configure(id, context);
         try {
-            engine = StorageEngine.launch(context);
+            errors.onProcessStarts();
+            runProduct(() -> engine = StorageEngine.launch(context));
+            mergedCount = 0;
+            coverage.add(Coverage.Event.SINGLE_NODE_STARTED, mix.variant().isSingleNode() ? 1 : 0);
             stream = engine.subscribe(1);
             coverage.add(Coverage.Event.RESTART);
             if (EngineAccess.log(engine).repairs().from(0) != null) {
                 coverage.add(Coverage.Event.START_OVER_DAMAGE);
             }
-            return true;
         } catch (final SimulatedCrash ex) {
             die();
-            return false;
         } catch (final RuntimeException ex) {
             final boolean isRefusal = isRefusal(ex) || isDamaged && ex instanceof EngineException;
             if (!isExpected(ex) && !isRefusal && !isWithoutRoomToStart(ex)) {
@@ -374,7 +391,18 @@ final class SimulatedMember {
                 coverage.add(Coverage.Event.DISK_REPLACED);
                 replaceByBlank();
             }
-            return false;
+        } finally {
+            coverage.add(Coverage.Event.START_DURING_ERRORS, errors.hasHitProcess() ? 1 : 0);
+        }
+    }
+
+    /** Runs code of the product, which meets the passing errors. */
+    private void runProduct(final Runnable code) {
+        errors.productRuns(true);
+        try {
+            code.run();
+        } finally {
+            errors.productRuns(false);
         }
     }
 
@@ -393,6 +421,7 @@ final class SimulatedMember {
         int work = 0;
         try {
             final boolean wasRebuilding = EngineAccess.isRebuilding(engine);
+            errors.productRuns(true);
             work = engine.doWork();
             if (wasRebuilding && !EngineAccess.isRebuilding(engine)) {
                 coverage.add(Coverage.Event.STATE_REBUILT);
@@ -400,6 +429,9 @@ final class SimulatedMember {
         } catch (final EngineException ex) {
             // It has failed: why is looked at below.
         }
+        errors.productRuns(false);
+        countMerges();
+        checkDivergence();
         if (!engine.isServing()) {
             final Throwable failure = engine.failure();
             final boolean isRefusal = isRefusal(failure);
@@ -415,6 +447,30 @@ final class SimulatedMember {
         return work;
     }
 
+    /** No fault makes members diverge, so a report is false, or the machine is not deterministic. */
+    private void checkDivergence() {
+        final Throwable failure = engine.failure();
+        if (EngineAccess.divergenceCount(engine) > 0 || failure != null && String.valueOf(failure.getMessage()).contains("has diverged")) {
+            throw new AssertionError("member " + id + " reports a divergence: the machine depends on something that is not in the log, or the " +
+                "report is false" + (failure == null ? "" : ": " + failure.getMessage()), failure);
+        }
+    }
+
+    /** A merged snapshot has the index of the one that it replaces, and has a base if only a part of the chain was merged. */
+    private void countMerges() {
+        final SnapshotStore store = EngineAccess.snapshots(engine);
+        if (store.mergedCount() != mergedCount) {
+            mergedCount = store.mergedCount();
+            final List<SnapshotManifest> all = store.list();
+            for (int i = all.size() - 1; i > 0; i--) {
+                if (all.get(i).index() == all.get(i - 1).index()) {
+                    coverage.add(all.get(i).isIncremental() ? Coverage.Event.PARTIAL_MERGE : Coverage.Event.FULL_MERGE);
+                    return;
+                }
+            }
+        }
+    }
+
     void follow(final CommittedHistory history) {
         try {
             if (!history.follow(id, stream)) {
@@ -423,7 +479,7 @@ final class SimulatedMember {
                 stream = engine.subscribe(engine.firstIndex());
             }
         } catch (final WalException | EngineException ex) {
-            if (!isDamaged) {
+            if (!isDamaged && !errors.hasHitProcess()) {
                 throw ex;
             }
             // Damage is found by whoever reads it first; the stream goes on behind it.
@@ -440,7 +496,7 @@ final class SimulatedMember {
 
     /** @return whether its disk is damaged, or may have refused a write at any time. */
     boolean hasDiskFaults() {
-        return isDamaged || mayFail || hasFailed;
+        return isDamaged || mayFail || hasFailed || errors.hasHitDisk();
     }
 
     private boolean isExpected(final Throwable failure) {
@@ -449,7 +505,7 @@ final class SimulatedMember {
                 return true;
             }
         }
-        return false;
+        return errors.explains(failure);
     }
 
     /** A log without a segment, one that was begun afresh say, needs room for one: it is started again when there is. */
@@ -480,7 +536,7 @@ final class SimulatedMember {
         engine = null;
         stream = null;
         try {
-            closing.close();
+            runProduct(closing::close);
             coverage.add(Coverage.Event.ORDERLY_CLOSE);
         } catch (final SimulatedCrash ex) {
             coverage.add(Coverage.Event.PROCESS_CRASH);
@@ -509,7 +565,12 @@ final class SimulatedMember {
 
     private void replaceDisk() {
         final SimulatedStorageIo before = disk;
-        disk = takesPower ? before.afterPowerLoss(random.nextLong()) : before.afterProcessCrash();
+        if (takesPower && mix.variant().isLostPages() && !"group".equals(mix.durability())) {
+            coverage.add(Coverage.Event.PAGES_LOST_WITHOUT_A_REBOOT);
+            use(before.afterLostPages(random.nextLong()));
+        } else {
+            use(takesPower ? before.afterPowerLoss(random.nextLong()) : before.afterProcessCrash());
+        }
         before.close();
         verifySnapshots();
         mayForget = takesPower && !"group".equals(mix.durability());
@@ -549,7 +610,7 @@ final class SimulatedMember {
             }
             return isFullNow ? StorageException.Kind.NO_SPACE : StorageException.Kind.IO;
         };
-        disk.faults(plan);
+        diskFault = plan;
     }
 
     /** There is room for little more, until {@link #freeDisk}. */
@@ -559,6 +620,13 @@ final class SimulatedMember {
         mayFail = true;
         isFull = true;
         coverage.add(Coverage.Event.DISK_FULL);
+    }
+
+    /** No snapshot can be written until {@link #healDisk}; the log has room. */
+    void fillSnapshotDisk() {
+        disk.capacityBytes(SNAPSHOTS, 0);
+        mayFail = true;
+        isFull = true;
     }
 
     void freeDisk() {
@@ -584,10 +652,9 @@ final class SimulatedMember {
         if (isDamaged) {
             return;
         }
-        final Path dir = DATA.resolve("snapshots");
         final SnapshotVerifier verifier = new SnapshotVerifier(disk);
-        for (final String name : verifier.names(dir)) {
-            final List<SnapshotFinding> findings = verifier.verify(dir, name);
+        for (final String name : verifier.names(SNAPSHOTS)) {
+            final List<SnapshotFinding> findings = verifier.verify(SNAPSHOTS, name);
             if (!findings.isEmpty()) {
                 throw new AssertionError("member " + id + " has a damaged snapshot on an intact disk: " + findings.get(0));
             }
@@ -603,7 +670,10 @@ final class SimulatedMember {
     void healDisk() {
         freeDisk();
         mayBeDamaged = false;
-        disk.faults(FaultPlan.NONE);
+        diskFault = FaultPlan.NONE;
+        errors.end();
+        hooks.unblock();
+        disk.capacityBytes(null, 0);
         disk.losePowerAt(Long.MAX_VALUE);
     }
 

@@ -5,6 +5,7 @@ import io.cairn.wal.io.SimulatedCrash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BiFunction;
 
 /**
  * A cluster with its clients in one thread on virtual time: production engines over simulated disks and a simulated network, every choice drawn from
@@ -35,7 +36,8 @@ final class Simulation implements FeatureScenario.Host {
     }
 
     Simulation(final long seed, final Reduction reduction) {
-        this(seed, new KeyValueUnderTest(), reduction);
+        this(seed, reduction, (mix, counts) ->
+            mix.variant().isUpgrade() ? new UpgradeUnderTest(mix, counts) : new KeyValueUnderTest(mix.variant()));
     }
 
     Simulation(final long seed, final MachineUnderTest machine) {
@@ -43,13 +45,18 @@ final class Simulation implements FeatureScenario.Host {
     }
 
     Simulation(final long seed, final MachineUnderTest machine, final Reduction reduction) {
+        this(seed, reduction, (mix, counts) -> machine);
+    }
+
+    private Simulation(final long seed, final Reduction reduction, final BiFunction<FaultMix, Coverage, MachineUnderTest> machines) {
         this.seed = seed;
-        this.machine = machine;
         this.reduction = reduction;
         random = new RandomStreams(seed, reduction);
-        final FaultMix mix = reduction.of(FaultMix.draw(random.current().split()));
+        final FaultMix mix = reduction.of(FaultMix.draw(random.current().split())).withVariant();
+        machine = machines.apply(mix, coverage);
         features = new FeatureScenario(members, mix, machine.isKeyValue(), new SplittableRandom(~seed), coverage, this);
         shared = new SimulatedCluster.Shared(timeline, random, coverage, machine, features, members, clients);
+        features.addApplication(shared, new SplittableRandom(Long.reverse(seed)));
         faults = new FaultSchedule(shared, random.current().split());
         cluster = new SimulatedCluster(shared, mix, reduction);
     }
@@ -71,7 +78,8 @@ final class Simulation implements FeatureScenario.Host {
         } catch (final AssertionError | RuntimeException | SimulatedCrash ex) {
             final String last = String.join("\n  ", timeline.lastEvents());
             throw new AssertionError("seed " + seed + ", step " + stepCount() + ", at " + simulatedNs() / Timeline.MS + " ms: " + ex.getMessage() +
-                "\n  " + cluster.mix + "\n  " + last + "\n  again with: " + machine.again(seed) + reduction.options(), ex);
+                "\n  " + cluster.mix + "\n  " + DrawnSettings.of(cluster.mix) + "\n  " + last +
+                "\n  again with: " + machine.again(seed) + reduction.options(), ex);
         } finally {
             members.forEach(member -> {
                 if (member.isUp()) {
@@ -83,14 +91,19 @@ final class Simulation implements FeatureScenario.Host {
 
     private void runHistory(final long faultsNs) {
         faults.begin(cluster);
-        final long untilNs = Math.min(timeline.nowNs() + faultsNs, reduction.untilNs());
+        final long untilNs = Math.min(timeline.nowNs() + cluster.mix.variant().shorten(faultsNs), reduction.untilNs());
         while (timeline.nowNs() < untilNs) {
             advance();
-            features.stepBackups(untilNs);
+            features.stepBlockingCalls(untilNs);
         }
         cluster.heal();
         final FinalChecks checks = new FinalChecks(shared, cluster);
-        if (checks.runUntilSettled()) {
+        boolean isSettled = checks.runUntilSettled();
+        if (isSettled && cluster.mix.variant().isSickDisk() && machine.isKeyValue() && new SickMinority(shared, cluster).check()) {
+            clients.forEach(SimulatedClient::resume);
+            isSettled = checks.runUntilSettled();
+        }
+        if (isSettled) {
             checks.verify();
         } else {
             coverage.add(Coverage.Event.LEFT_TO_A_PERSON);

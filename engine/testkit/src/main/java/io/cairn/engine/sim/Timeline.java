@@ -15,12 +15,12 @@ final class Timeline {
 
     private static final long NEVER = -1;
     /** Longer than the slowest clock takes for several election timeouts: whatever a close waits for is decided by then. */
-    private static final long CLOSING_MAX_NS = 300_000 * MS;
+    private static final long BLOCKED_MAX_NS = 300_000 * MS;
     private static final int EVENTS_KEPT = 40;
 
     private final Deque<String> events = new ArrayDeque<>();
     private long nowNs;
-    private long closingSinceNs = NEVER;
+    private long blockedSinceNs = NEVER;
     private long steps;
     private long trace;
 
@@ -38,26 +38,26 @@ final class Timeline {
         return steps;
     }
 
-    /** The clock of engines and clients. A closing engine waits on the simulation's thread, so time passes with each reading meanwhile. */
+    /** The clock of engines and clients. During a blocking call, time passes with each reading. */
     long readClock() {
-        if (closingSinceNs != NEVER) {
+        if (blockedSinceNs != NEVER) {
             nowNs += QUANTUM_NS;
-            checkClosingTime();
+            checkBlockedTime();
         }
         return nowNs;
     }
 
-    /** Runs the close of an engine. Checks its duration again at the end, since the engine may have caught the clock's error. */
-    void close(final Runnable closing) {
-        closingSinceNs = nowNs;
-        closing.run();
-        checkClosingTime();
-        closingSinceNs = NEVER;
+    /** Runs a close, or the start of a single node. Checks its duration again at the end, since the engine may have caught the clock's error. */
+    void runBlocking(final Runnable call) {
+        blockedSinceNs = nowNs;
+        call.run();
+        checkBlockedTime();
+        blockedSinceNs = NEVER;
     }
 
-    private void checkClosingTime() {
-        if (nowNs - closingSinceNs > CLOSING_MAX_NS) {
-            throw new AssertionError("a member does not come to an end when it is closed");
+    private void checkBlockedTime() {
+        if (nowNs - blockedSinceNs > BLOCKED_MAX_NS) {
+            throw new AssertionError("a close, or the start of a single node, does not come to an end");
         }
     }
 

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /**
@@ -43,13 +44,25 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     private static final int REFERENCE = -1;
 
     private final ClusterSimulation<M> simulation;
+    private final IntFunction<M> factory;
     private final AppliedHistory history = new AppliedHistory();
     private final Map<Integer, List<RecordingMachine>> machines = new HashMap<>();
     private final List<Exchange> exchanges = new ArrayList<>();
     private long unknownCount;
 
     UserMachineUnderTest(final ClusterSimulation<M> simulation) {
+        this(simulation, member -> simulation.newMachine());
+    }
+
+    /** @param factory makes a machine for the member with that id. */
+    UserMachineUnderTest(final ClusterSimulation<M> simulation, final IntFunction<M> factory) {
         this.simulation = simulation;
+        this.factory = factory;
+    }
+
+    /** @return the highest version to which any member has switched. */
+    int machineVersion() {
+        return history.upgrades().isEmpty() ? 0 : history.upgrades().lastEntry().getValue();
     }
 
     @Override
@@ -57,7 +70,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         final List<RecordingMachine> made = new ArrayList<>();
         machines.put(member, made);
         context.stateMachine(simulation.name(), () -> {
-            final RecordingMachine machine = new RecordingMachine(member, simulation.newMachine(), history);
+            final RecordingMachine machine = new RecordingMachine(member, factory.apply(member), history);
             made.add(machine);
             return machine;
         });

@@ -2,6 +2,7 @@ package io.cairn.engine.sim;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -28,6 +29,17 @@ final class ReductionTest {
         assertEquals(all.members(), left.members());
         assertEquals(all.pauseMeanNs(), left.pauseMeanNs());
         assertEquals(all, Reduction.NONE.withoutKinds(Set.of()).clients(all.clients()).of(all));
+    }
+
+    @Test
+    void shouldGiveAClusterWithFixedSettingsWhenTheVariantIsLeftOut() {
+        for (long seed = 1; seed <= 100; seed++) {
+            final FaultMix drawn = FaultMix.draw(new SplittableRandom(seed).split());
+            final FaultMix basic = FaultMix.of(seed, Reduction.BASIC);
+
+            assertEquals(drawn.toString().replace(drawn.variant().toString(), ""), basic.toString().replace(basic.variant().toString(), ""));
+            assertEquals(new DrawnSettings(1, Map.of()), DrawnSettings.of(basic));
+        }
     }
 
     @Test

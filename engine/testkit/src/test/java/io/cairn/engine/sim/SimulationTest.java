@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -29,18 +30,31 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class SimulationTest {
     private static final int RUNS = 200;
     private static final int WORKERS = 2;
-    /** A run of so many seeds must have met every kind of fault. */
-    private static final int COMPLETE_RUNS = 200;
+
+    /** Runs the first seeds whose mix fits. */
+    private static Coverage run(final int count, final Reduction reduction, final Predicate<FaultMix> fits) {
+        final Coverage coverage = new Coverage();
+        LongStream.iterate(1, seed -> seed + 1).filter(seed -> fits.test(FaultMix.of(seed, reduction))).limit(count).forEach(seed -> {
+            final Simulation simulation = new Simulation(seed, reduction);
+            simulation.run();
+            coverage.addAll(simulation.coverage());
+        });
+        return coverage;
+    }
+
+    @Test
+    void shouldRunTransactionsAndReadsOnASingleNodeUnderPassingErrors() {
+        final Coverage coverage = run(2, Reduction.NONE, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade() &&
+            mix.variant().passingErrorMeanNs() > 0 && mix.features() == FaultMix.Features.NONE && mix.bounds().slowAgent() < 0);
+        final List<Coverage.Event> expected = List.of(
+            Coverage.Event.SINGLE_NODE_STARTED, Coverage.Event.CALLER_THREAD_READ, Coverage.Event.ROW_READ_BACK,
+            Coverage.Event.TRANSACTION_COMMITTED, Coverage.Event.TRANSACTION_RETRIED, Coverage.Event.START_DURING_ERRORS);
+        assertEquals(List.of(), coverage.missing().stream().filter(expected::contains).toList());
+    }
 
     @Test
     void shouldBackUpRestoreMirrorAndExpire() {
-        final Coverage coverage = new Coverage();
-        LongStream.iterate(1, seed -> seed + 1)
-            .filter(seed -> FaultMix.of(seed).features().isRestore() && FaultMix.of(seed).features().isExpiryBurst())
-            .limit(4).mapToObj(Simulation::new).forEach(simulation -> {
-                simulation.run();
-                coverage.addAll(simulation.coverage());
-            });
+        final Coverage coverage = run(4, Reduction.BASIC, mix -> mix.features().isRestore() && mix.features().isExpiryBurst());
         final List<Coverage.Event> expected = List.of(
             Coverage.Event.WRITE_FOUND, Coverage.Event.MIRROR_COMPARED, Coverage.Event.MIRROR_SAW_EXPIRY, Coverage.Event.EXPIRY_BURST,
             Coverage.Event.BACKUP_VERIFIED, Coverage.Event.CLUSTER_RESTORED, Coverage.Event.OLD_SESSION_REFUSED, Coverage.Event.OLD_WATCH_REFUSED);
@@ -50,12 +64,7 @@ final class SimulationTest {
     @Tag("full")
     @Test
     void shouldEvictPagesAndRebuildAStateWithDamagedOnes() {
-        final Coverage coverage = new Coverage();
-        LongStream.iterate(1, seed -> seed + 1).filter(seed -> FaultMix.of(seed).hasPageDamage() && FaultMix.of(seed).cache().cachePages() <= 12)
-            .limit(12).mapToObj(Simulation::new).forEach(simulation -> {
-                simulation.run();
-                coverage.addAll(simulation.coverage());
-            });
+        final Coverage coverage = run(12, Reduction.BASIC, mix -> mix.hasPageDamage() && mix.cache().cachePages() <= 12);
         assertTrue(coverage.count(Coverage.Event.PAGE_EVICTED) > 0 && coverage.count(Coverage.Event.STATE_REBUILT) > 0, coverage.toString());
     }
 
@@ -72,9 +81,7 @@ final class SimulationTest {
             throw failure.getValue();
         }
         assertEquals(runs, campaign.runs());
-        if (runs >= COMPLETE_RUNS) {
-            assertEquals(List.of(), campaign.coverage().missing(), "what never happened was not tested");
-        }
+        assertEquals(List.of(), campaign.unreached(), "what never happened was not tested");
     }
 
     /** Each of them found something that has a test of its own as well: with the mix of faults a seed becomes another run. */
@@ -85,7 +92,7 @@ final class SimulationTest {
         1413196, 1423874, 2924306017052L, 21, 38, 67, 201, 7000767, 919178972188L, 8200835, 8201102, 477, 591, 926, 1801, 9300014, 9300230,
         9307037, 9302195, 9308958, 1105, 5533, 656, 3049923207088L, 1204, 6794})
     void shouldHoldEveryInvariantWhereOneOnceDidNot(final long seed) {
-        new Simulation(seed).run();
+        new Simulation(seed, Reduction.BASIC).run();
     }
 
     /** Simulations that run at the same time share nothing. */

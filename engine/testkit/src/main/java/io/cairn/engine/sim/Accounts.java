@@ -1,0 +1,108 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.WriteBatch;
+
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+
+/**
+ * Transactions on accounts whose balances add up to zero. A batch often moves money between a body's reads and its commit, so a transaction that
+ * misses a conflict, or a read of more than one version, changes the sum. Owner: one thread.
+ */
+final class Accounts {
+    private static final String PREFIX = "b";
+    private static final int COUNT = 6;
+    private static final int HALF = COUNT / 2;
+
+    private final SplittableRandom random;
+    private final Coverage coverage;
+
+    Accounts(final SplittableRandom random, final Coverage coverage) {
+        this.random = random;
+        this.coverage = coverage;
+    }
+
+    void call(final KeyValueStore store) {
+        switch (random.nextInt(6)) {
+            case 0, 1 -> Application.transact(store, coverage, transaction -> transfer(store, transaction));
+            case 2 -> Application.transact(store, coverage, transaction -> merge(store, transaction));
+            case 3 -> check("a transaction", Application.transact(store, coverage, transaction -> audit(store, transaction)));
+            case 4 -> check("multiGet", store.multiGet(IntStream.range(0, COUNT).mapToObj(Accounts::key).toList()).stream()
+                .mapToLong(Accounts::number).sum());
+            default -> check("an iterator", iterate(store));
+        }
+    }
+
+    private Boolean transfer(final KeyValueStore store, final Transaction transaction) {
+        final long amount = 1 + random.nextInt(9);
+        add(transaction, key(random.nextInt(COUNT)), -amount);
+        interfere(store);
+        add(transaction, key(random.nextInt(COUNT)), amount);
+        return true;
+    }
+
+    /** Also deletes the accounts that the scan did not find, so it must notice one that appears in its range. */
+    private Boolean merge(final KeyValueStore store, final Transaction transaction) {
+        final long sum = sumOfFirstHalf(transaction);
+        interfere(store);
+        IntStream.range(0, HALF).forEach(account -> transaction.delete(key(account)));
+        add(transaction, key(HALF), sum);
+        return true;
+    }
+
+    private Long audit(final KeyValueStore store, final Transaction transaction) {
+        final long sum = sumOfFirstHalf(transaction);
+        interfere(store);
+        return sum + IntStream.range(HALF, COUNT).mapToLong(account -> number(transaction.get(key(account)))).sum();
+    }
+
+    private long iterate(final KeyValueStore store) {
+        long sum = 0;
+        try (RowIterator rows = store.iterate(KeyRange.prefix(Rows.bytes(PREFIX)))) {
+            while (rows.hasNext()) {
+                sum += number(rows.next().value());
+                interfere(store);
+            }
+        }
+        return sum;
+    }
+
+    private void interfere(final KeyValueStore store) {
+        if (random.nextInt(3) == 0) {
+            final long amount = 1 + random.nextInt(9);
+            store.write(new WriteBatch().increment(key(random.nextInt(COUNT)), -amount).increment(key(random.nextInt(COUNT)), amount));
+        }
+    }
+
+    private static long sumOfFirstHalf(final Transaction transaction) {
+        return transaction.scan(KeyRange.between(key(0), key(HALF))).stream().mapToLong(row -> number(row.value())).sum();
+    }
+
+    private static void add(final Transaction transaction, final byte[] key, final long amount) {
+        transaction.put(key, Rows.bytes(Long.toString(number(transaction.get(key)) + amount)));
+    }
+
+    private static byte[] key(final int account) {
+        return Rows.bytes(PREFIX + account);
+    }
+
+    /** @return 0 for an absent value. */
+    static long number(final byte[] value) {
+        return value == null ? 0 : Long.parseLong(Rows.text(value));
+    }
+
+    static void verify(final Rows state) {
+        check("the final state", state.table(0).subMap(PREFIX, PREFIX + COUNT).values().stream()
+            .mapToLong(value -> Long.parseLong(value.text())).sum());
+    }
+
+    private static void check(final String where, final Long sum) {
+        if (sum != null && sum != 0) {
+            throw new AssertionError("transactions are not serializable: the accounts add up to " + sum + " in " + where);
+        }
+    }
+}

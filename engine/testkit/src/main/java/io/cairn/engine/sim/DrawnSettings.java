@@ -1,0 +1,93 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.EngineContext;
+
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/**
+ * The settings of one run that are drawn from its seed, as in Pebble's metamorphic tests: no invariant may depend on them.
+ *
+ * @param thresholdDivisor by which the size thresholds of snapshots and merges shrink, so that a state of kilobytes reaches them.
+ * @param values           by key; they override the fixed settings.
+ */
+record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
+    static DrawnSettings of(final FaultMix mix) {
+        final Map<String, String> values = new TreeMap<>();
+        if (mix.variant().settings() == 0) {
+            return new DrawnSettings(1, values);
+        }
+        final SplittableRandom random = new SplittableRandom(mix.variant().settings());
+        final boolean isLarge = mix.variant().isLargeState();
+        if (random.nextInt(3) > 0) {
+            // The first value of each is the default.
+            values.put("snapshot.trigger.entries", "50000000");
+            values.put("snapshot.trigger.bytes", any(random, "256m", "256m", "0"));
+            values.put("snapshot.trigger.ratio", any(random, "4", "4", "0.5", "0"));
+            values.put("snapshot.trigger.replay", any(random, "4s", "4s", "0"));
+            values.put("snapshot.trigger.idle", any(random, "10s", "20ms", "80ms"));
+            values.put("snapshot.trigger.interval", any(random, "0", "0", "1s"));
+        }
+        values.put("snapshot.chain.max", isLarge ? any(random, "64", "8", "8") : any(random, "64", "64", "8", "2", "1"));
+        values.put("snapshot.incremental", Boolean.toString(isLarge || random.nextInt(6) > 0));
+        values.put("snapshot.retain", any(random, "2", "2", "3"));
+        values.put("snapshot.fallback", any(random, "true", "true", "true", "false"));
+        values.put("snapshot.rate", any(random, "0", "64m", "8m"));
+        values.put("snapshot.verify.structure", any(random, "false", "false", "true"));
+        values.put("state.preload", any(random, "false", "false", "true"));
+        values.put("verify.on.open", any(random, "false", "false", "false", "true"));
+        values.put("scrub.interval", any(random, "0", "0", "0", "1s"));
+        values.put("wal.force.method", any(random, "auto", "msync", "fdatasync", "pwrite"));
+        values.put("wal.segment.size", any(random, "64k", "64k", "64k", "128k"));
+        values.put("wal.segments.ahead", any(random, "1", "1", "2"));
+        values.put("durability.interval", any(random, "10ms", "1ms", "100ms"));
+        values.put("log.trailing.bytes", any(random, "0", "0", "0", "128k"));
+        values.put("cluster.snapshot.increments", any(random, "true", "true", "false"));
+        values.put("cluster.snapshot.rate", any(random, "64m", "0", "4m"));
+        final String pageSize = any(random, "512", "512", "1k", "4k");
+        if (mix.cache().cachePages() == 0 && !isLarge) {
+            values.put("state.page.size", pageSize);
+            values.put("state.memory.max", "32m");
+        }
+        return new DrawnSettings(1 << (11 + random.nextInt(4)), values);
+    }
+
+    private static String any(final SplittableRandom random, final String... choices) {
+        return choices[random.nextInt(choices.length)];
+    }
+
+    /** Sets the fixed settings of a member, and then the drawn ones. */
+    EngineContext configure(final EngineContext context, final FaultMix mix, final int id) {
+        context
+            .profile("small")
+            .set("threading.mode", "invoker")
+            .set("durability", mix.durability())
+            .set("wal.segment.size", "64k")
+            .set("wal.record.max", "4k")
+            .set("wal.segments.ahead", "1")
+            .set("state.page.size", Integer.toString(PageDamage.PAGE_BYTES))
+            .set("state.cache.size", mix.cachePagesOf(id) == 0 ? "64m" : Integer.toString(mix.cachePagesOf(id) * PageDamage.PAGE_BYTES))
+            .set("state.extent.size", "64k")
+            .set("state.memory.max", "4m")
+            .set("ingress.ring.size", "64k")
+            .set("reply.ring.size", "64k")
+            .set("client.inflight.max", "16")
+            .set("error.log.size", "16k")
+            .set("cluster.election.timeout.min", mix.timeoutMinMs() + "ms")
+            .set("cluster.election.timeout.max", mix.timeoutMaxMs() + "ms")
+            .set("cluster.heartbeat", mix.timeoutMinMs() / 4 + "ms")
+            .set("snapshot.trigger.entries", Integer.toString(mix.snapshotEntries()))
+            .set("snapshot.trigger.bytes", "0")
+            .set("snapshot.trigger.ratio", "0")
+            .set("snapshot.rate", "0")
+            .set("log.tick.interval", "100ms")
+            .set("log.trailing.entries", Integer.toString(mix.trailingEntries()));
+        values.forEach(context::set);
+        if (thresholdDivisor > 1 && mix.isWeak(id) && mix.cachePagesOf(id) == 0) {
+            // The checkers rely on such a member not reading pages from its damaged disk while it runs.
+            context.set("state.preload", "true");
+        }
+        return context;
+    }
+}

@@ -1,0 +1,65 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.node.storage.SimulationHooks;
+import io.cairn.snapshot.SnapshotPolicy;
+import org.agrona.concurrent.NanoClock;
+
+/** The monotonic clock of a member, with the hooks that its engine finds there. Owner: one thread. */
+final class MemberHooks implements NanoClock, SimulationHooks {
+    /** Masks of agents, numbered as in {@code EngineContext.handDriven}. */
+    static final int SYNCER = 1 << 2;
+    static final int SNAPSHOTTER = 1 << 4;
+    static final int ALL_THAT_WRITE = SYNCER | 1 << 3 | SNAPSHOTTER;
+
+    private final NanoClock clock;
+    private final int thresholdDivisor;
+    private final Coverage coverage;
+    private int blockedAgents;
+    private long blockedUntilNs;
+
+    MemberHooks(final NanoClock clock, final int thresholdDivisor, final Coverage coverage) {
+        this.clock = clock;
+        this.thresholdDivisor = thresholdDivisor;
+        this.coverage = coverage;
+    }
+
+    /** The agents get no turns for that long, as if they hung in a call to the disk. Replaces an earlier block. */
+    void block(final int agents, final long durationNs) {
+        blockedAgents = agents;
+        blockedUntilNs = clock.nanoTime() + durationNs;
+    }
+
+    void unblock() {
+        blockedAgents = 0;
+    }
+
+    @Override
+    public boolean isBlocked(final int agent) {
+        return (blockedAgents >> agent & 1) != 0 && clock.nanoTime() < blockedUntilNs;
+    }
+
+    @Override
+    public long nanoTime() {
+        return clock.nanoTime();
+    }
+
+    @Override
+    public long scaled(final long threshold) {
+        return (threshold + thresholdDivisor - 1) / thresholdDivisor;
+    }
+
+    @Override
+    public void onSnapshotBegun(final SnapshotPolicy.Trigger trigger) {
+        switch (trigger) {
+            case ENTRIES -> coverage.add(Coverage.Event.SNAPSHOT_BY_ENTRIES);
+            case BYTES -> coverage.add(Coverage.Event.SNAPSHOT_BY_BYTES);
+            case RATIO -> coverage.add(Coverage.Event.SNAPSHOT_BY_RATIO);
+            case TIME -> coverage.add(Coverage.Event.SNAPSHOT_BY_INTERVAL);
+            case DIRTY -> coverage.add(Coverage.Event.SNAPSHOT_BY_DIRTY_PAGES);
+            case REPLAY -> coverage.add(Coverage.Event.SNAPSHOT_BY_REPLAY_OR_IDLENESS);
+            default -> {
+                // Requests and full disks are counted where they are injected.
+            }
+        }
+    }
+}

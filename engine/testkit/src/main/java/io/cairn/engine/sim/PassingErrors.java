@@ -1,0 +1,133 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.snapshot.SnapshotException;
+import io.cairn.wal.WalException;
+import io.cairn.wal.io.FaultPlan;
+import io.cairn.wal.io.SimulatedOperation;
+import io.cairn.wal.io.StorageException;
+
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+
+import static io.cairn.wal.io.SimulatedOperation.CREATE;
+import static io.cairn.wal.io.SimulatedOperation.DELETE;
+import static io.cairn.wal.io.SimulatedOperation.FORCE_DIRECTORY;
+import static io.cairn.wal.io.SimulatedOperation.LINK;
+import static io.cairn.wal.io.SimulatedOperation.LIST;
+import static io.cairn.wal.io.SimulatedOperation.MAKE_DIRECTORY;
+import static io.cairn.wal.io.SimulatedOperation.OPEN;
+import static io.cairn.wal.io.SimulatedOperation.READ;
+import static io.cairn.wal.io.SimulatedOperation.RENAME;
+
+/**
+ * I/O errors of one member that end by themselves and leave its files intact. They last across restarts. Only the product meets them: the checkers
+ * read the same disk without errors. Owner: one thread.
+ */
+final class PassingErrors implements FaultPlan {
+    private static final long DURATION_MAX_NS = 800 * Timeline.MS;
+
+    /** What is wrong, and the operations that fail because of it. */
+    enum Cause {
+        NO_DESCRIPTORS(Coverage.Event.NO_DESCRIPTORS, OPEN, CREATE, LIST, FORCE_DIRECTORY),
+        PERMISSION_DENIED(Coverage.Event.PERMISSION_DENIED, OPEN, CREATE, MAKE_DIRECTORY, LIST, RENAME, DELETE, LINK),
+        UNREADABLE_FILES(Coverage.Event.PERMISSION_DENIED, OPEN),
+        IO_ERRORS(Coverage.Event.TRANSIENT_IO_ERROR, OPEN, READ, LIST, RENAME, DELETE),
+        READ_ERRORS(Coverage.Event.TRANSIENT_IO_ERROR, READ);
+
+        private final Coverage.Event event;
+        private final Set<SimulatedOperation> operations;
+
+        Cause(final Coverage.Event event, final SimulatedOperation first, final SimulatedOperation... others) {
+            this.event = event;
+            operations = EnumSet.of(first, others);
+        }
+    }
+
+    /**
+     * One period of errors.
+     *
+     * @param cause   of the errors.
+     * @param path    part of the paths that are affected.
+     * @param oneOf   one of so many operations fails.
+     * @param untilNs end of the period.
+     */
+    record Period(Cause cause, String path, int oneOf, long untilNs) {
+        static Period draw(final SplittableRandom random, final long nowNs) {
+            final String[] paths = {"/", "/", "/snapshots", "/snapshots/", "/pages.dat", "/wal"};
+            final int[] rates = {1, 1, 3, 12};
+            return new Period(
+                Cause.values()[random.nextInt(Cause.values().length)],
+                paths[random.nextInt(paths.length)],
+                rates[random.nextInt(rates.length)],
+                nowNs + random.nextLong(DURATION_MAX_NS));
+        }
+    }
+
+    private final LongSupplier clock;
+    private final Coverage coverage;
+    private Period period;
+    private SplittableRandom random;
+    private boolean isProductRunning;
+    private boolean hasHitProcess;
+    private boolean hasHitDisk;
+
+    PassingErrors(final LongSupplier clock, final Coverage coverage) {
+        this.clock = clock;
+        this.coverage = coverage;
+    }
+
+    void begin(final Period next, final SplittableRandom chances) {
+        period = next;
+        random = chances;
+    }
+
+    void end() {
+        period = null;
+    }
+
+    /** @param value true while the product runs, false while a checker does. */
+    void productRuns(final boolean value) {
+        isProductRunning = value;
+    }
+
+    void onProcessStarts() {
+        hasHitProcess = false;
+    }
+
+    /** @return whether an operation has failed since the member's last start began. */
+    boolean hasHitProcess() {
+        return hasHitProcess;
+    }
+
+    /** @return whether an operation has ever failed. */
+    boolean hasHitDisk() {
+        return hasHitDisk;
+    }
+
+    /** @return whether a process that met these errors may end with this failure: a reported error, and not a bug. */
+    boolean explains(final Throwable failure) {
+        Throwable root = failure;
+        while (root.getCause() != null) {
+            root = root.getCause();
+        }
+        return hasHitProcess && (root instanceof StorageException || root instanceof WalException || root instanceof SnapshotException ||
+            root instanceof EngineException || root instanceof DamagedPageException);
+    }
+
+    @Override
+    public StorageException.Kind decide(final long number, final SimulatedOperation operation, final Path path) {
+        if (period == null || !isProductRunning || !period.cause().operations.contains(operation) || clock.getAsLong() >= period.untilNs() ||
+            !path.toString().contains(period.path()) || random.nextInt(period.oneOf()) != 0) {
+            return null;
+        }
+        hasHitProcess = true;
+        hasHitDisk = true;
+        coverage.add(period.cause().event);
+        return StorageException.Kind.IO;
+    }
+}

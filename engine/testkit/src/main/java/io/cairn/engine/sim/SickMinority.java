@@ -1,0 +1,231 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.ChangeStream;
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.raft.MemberCondition;
+import io.cairn.engine.raft.Membership;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.wal.WalException;
+import org.agrona.CloseHelper;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Checks liveness on a healed cluster: the disks of a minority hang or have no room for snapshots, mostly the leader's among them, and stay so.
+ * Writes must go on, and a watch must deliver them. The watch stays with its member until that reports that it is not ready. Owner: one thread.
+ */
+final class SickMinority {
+    /** A member that has recovered lately is passed over as leader for twenty election timeouts. */
+    private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
+    private static final long ANSWER_MAX_NS = 1_000 * Timeline.MS;
+    private static final long FOREVER_NS = Long.MAX_VALUE / 4;
+    /** The check ends after so many writes, which use up the prepared segments of a log, or with the first one after this time. */
+    private static final int WRITES = 160;
+    private static final long DURATION_NS = 2_000 * Timeline.MS;
+    private static final int WINDOW = 8;
+    private static final int KEYS = 8;
+    private static final int VALUE_BYTES = 2_048;
+
+    private final SimulatedCluster cluster;
+    private final List<SimulatedMember> members;
+    private final Timeline timeline;
+    private final SplittableRandom random;
+    private final Coverage coverage;
+    private final UnsafeBuffer value = new UnsafeBuffer(new byte[VALUE_BYTES]);
+    private long sick;
+    private boolean isHanging;
+    private boolean isFull;
+    private SimulatedMember writeMember;
+    private StorageEngine writeEngine;
+    private AsyncKeyValue writer;
+    private long heardNs;
+    private int writeCount;
+    private long writtenIndex;
+    private long writtenNs;
+    private SimulatedMember watchMember;
+    private StorageEngine watchEngine;
+    private ChangeStream watch;
+    private long watchedIndex;
+    private long watchedNs;
+
+    SickMinority(final SimulatedCluster.Shared shared, final SimulatedCluster cluster) {
+        this.cluster = cluster;
+        members = shared.members();
+        timeline = shared.timeline();
+        random = shared.random().current().split();
+        coverage = shared.coverage();
+    }
+
+    /** @return false if the cluster has no member to spare. Otherwise it has to settle again afterwards. */
+    boolean check() {
+        final SimulatedMember leader = members.get(cluster.leader());
+        final Membership membership = membershipOf(leader);
+        for (int i = 0; i < members.size(); i++) {
+            final int id = i == 0 && random.nextInt(4) > 0 ? leader.id() : random.nextInt(members.size());
+            if (membership.isMember(id) && members.get(id).isUp() && !isSick(id) && hasHealthyMajority(membership, sick | 1L << id)) {
+                sicken(members.get(id));
+            }
+        }
+        if (sick == 0) {
+            return false;
+        }
+        watchedIndex = leader.engine().appliedIndex();
+        watchOn(members.get(Long.numberOfTrailingZeros(sick)));
+        if (run()) {
+            coverage.add(Coverage.Event.PROGRESS_BESIDE_A_HANGING_DISK, isHanging ? 1 : 0);
+            coverage.add(Coverage.Event.PROGRESS_BESIDE_A_FULL_SNAPSHOT_DISK, isFull ? 1 : 0);
+            coverage.add(Coverage.Event.SICK_LEADER_REPLACED, isSick(leader.id()) && leader.isUp() && !leader.engine().isLeader() ? 1 : 0);
+        }
+        closeWriter();
+        closeWatch();
+        members.forEach(SimulatedMember::healDisk);
+        timeline.event("all disks are well again");
+        return true;
+    }
+
+    private void sicken(final SimulatedMember member) {
+        sick |= 1L << member.id();
+        if (random.nextInt(3) == 0) {
+            isFull = true;
+            member.fillSnapshotDisk();
+            timeline.event("the snapshot disk of member " + member.id() + " is full from now on");
+        } else {
+            isHanging = true;
+            final int agents = random.nextBoolean() ? MemberHooks.SYNCER : MemberHooks.ALL_THAT_WRITE;
+            member.hooks().block(agents, FOREVER_NS);
+            timeline.event("the disk of member " + member.id() + " hangs from now on, agents " + Integer.toBinaryString(agents));
+        }
+    }
+
+    /** @return false if a pending change of members has ended the healthy majority. */
+    private boolean run() {
+        final long endNs = timeline.nowNs() + DURATION_NS;
+        writtenNs = timeline.nowNs();
+        watchedNs = timeline.nowNs();
+        while (writeCount < WRITES && writtenNs < endNs || watchedIndex < writtenIndex) {
+            do {
+                cluster.step();
+            } while ((timeline.stepCount() & 63) != 0);
+            if (writeCount < WRITES && writtenNs < endNs) {
+                write();
+            } else {
+                writtenNs = Math.max(endNs, timeline.nowNs());
+            }
+            pollWatch();
+            if (timeline.nowNs() - Math.min(writtenNs, watchedNs) > GAP_MAX_NS) {
+                if (members.stream().anyMatch(member -> member.isUp() && !hasHealthyMajority(membershipOf(member), sick))) {
+                    return false;
+                }
+                throw new AssertionError("no progress with a healthy majority: " + (writtenNs <= watchedNs ? "writes stop after " + writeCount :
+                    "the watch on member " + watchMember.id() + " stops at entry " + watchedIndex + " of " + writtenIndex) + "; sick members " +
+                    Long.toBinaryString(sick) + " (mask); " + SimulatedMember.describe(members));
+            }
+        }
+        return true;
+    }
+
+    private void write() {
+        if (writer != null && (writeMember.engine() != writeEngine || !writeEngine.isLeader() || timeline.nowNs() - heardNs > ANSWER_MAX_NS)) {
+            closeWriter();
+        }
+        if (writer == null) {
+            writeMember = members.get(cluster.leader());
+            writeEngine = writeMember.engine();
+            if (writeEngine == null || !writeEngine.isLeader()) {
+                return;
+            }
+            writer = writeEngine.newClient();
+            heardNs = timeline.nowNs();
+        }
+        for (int left = WINDOW - writer.inFlight(); left > 0; left--) {
+            final UnsafeBuffer key = new UnsafeBuffer(Rows.bytes("s" + random.nextInt(KEYS)));
+            writer.put(0, key, 0, key.capacity(), value, 0, VALUE_BYTES);
+        }
+        writer.poll((correlationId, status, index, buffer, offset, length) -> {
+            if (status == ApplyStatus.OK) {
+                writeCount++;
+                writtenIndex = Math.max(writtenIndex, index);
+                writtenNs = timeline.nowNs();
+                heardNs = writtenNs;
+            }
+        }, WINDOW);
+        cluster.onWork(writeMember.id());
+    }
+
+    private void pollWatch() {
+        if (watchMember.engine() != watchEngine || !isReady(watchMember)) {
+            final SimulatedMember next = members.get(random.nextInt(members.size()));
+            if (!isReady(next)) {
+                return;
+            }
+            coverage.add(Coverage.Event.WATCH_LEFT_A_SICK_MEMBER, isSick(watchMember.id()) ? 1 : 0);
+            watchOn(next);
+        }
+        final long before = watchedIndex;
+        try {
+            if (watch.poll((index, term, timestampMs, command, offset, length) -> { }, WRITES) == ChangeStream.COMPACTED) {
+                // A watcher would load the state now.
+                watchedIndex = Math.max(watchedIndex, watchEngine.appliedIndex());
+                watchOn(watchMember);
+            }
+            watchedIndex = Math.max(watchedIndex, watch.nextIndex() - 1);
+        } catch (final WalException | EngineException ex) {
+            if (!watchMember.explains(ex)) {
+                throw ex;
+            }
+            closeWatch();
+        }
+        if (watchedIndex > before || watchedIndex >= writtenIndex) {
+            watchedNs = timeline.nowNs();
+        }
+    }
+
+    private void watchOn(final SimulatedMember member) {
+        closeWatch();
+        watchMember = member;
+        watchEngine = member.engine();
+        watch = watchEngine.subscribe(watchedIndex + 1);
+    }
+
+    private void closeWatch() {
+        if (watchEngine != null && watchMember.engine() == watchEngine) {
+            watch.close();
+        }
+        watchEngine = null;
+    }
+
+    private void closeWriter() {
+        CloseHelper.close(writer);
+        writer = null;
+    }
+
+    private static boolean isReady(final SimulatedMember member) {
+        return member.isUp() && member.engine().isServing() && EngineAccess.control(member.engine()).condition() == MemberCondition.READY;
+    }
+
+    private boolean isSick(final int id) {
+        return (sick & 1L << id) != 0;
+    }
+
+    private static Membership membershipOf(final SimulatedMember member) {
+        return EngineAccess.control(member.engine()).status().configuration().membership();
+    }
+
+    /** A member with a damaged disk may stop at any time, so it is not healthy either. */
+    private boolean hasHealthyMajority(final Membership membership, final long unhealthy) {
+        long healthy = 0;
+        for (final SimulatedMember member : members) {
+            healthy |= member.isDamaged() || cluster.isGoneForGood(member.id()) ? 0 : 1L << member.id() & ~unhealthy;
+        }
+        return isMajority(healthy, membership.voters()) && (!membership.isJoint() || isMajority(healthy, membership.outgoing()));
+    }
+
+    private static boolean isMajority(final long mask, final long voters) {
+        return voters == 0 || Long.bitCount(mask & voters) > Long.bitCount(voters) / 2;
+    }
+}

@@ -1,0 +1,140 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.embedded.ClientLink;
+import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.embedded.LocalReads;
+import io.cairn.engine.embedded.StoreGroup;
+import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.ViewVersion;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.wal.io.SimulatedCrash;
+import org.agrona.CloseHelper;
+
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The production {@link KeyValueStore} in the process of one member, on the simulation's thread: while a call waits, the simulation advances. When
+ * the member dies or a call takes too long, the store finds its engine closed. Owner: one thread.
+ */
+final class StoreSession implements AutoCloseable {
+    private final SimulatedMember member;
+    private final StorageEngine engine;
+    private final FeatureScenario.Host host;
+    private final LongAdder localReadCount = new LongAdder();
+    private final LocalReads reads;
+    private final StoreGroup group;
+    private final KeyValueStore store;
+    private EmbeddedClient client;
+    private long deadlineNs;
+    private boolean hasEnded;
+    /** Of the simulation, while a call waited. It is not thrown through the store, which might catch it. */
+    private Throwable failure;
+
+    StoreSession(final SimulatedMember member, final FaultMix mix, final FeatureScenario.Host host) {
+        this.member = member;
+        this.host = host;
+        engine = member.engine();
+        reads = EngineAccess.localReads(engine, this::isOpen, !mix.variant().isSingleNode(), localReadCount);
+        group = new StoreGroup(() -> new EmbeddedClient(newLink(), null), mix.sessionTimeoutMs() * Timeline.MS, true, true, reads, this::version);
+        store = group.keyValueStore();
+    }
+
+    private ClientLink newLink() {
+        return EngineAccess.link(engine, this::isOpen, this::advance);
+    }
+
+    KeyValueStore store() {
+        return store;
+    }
+
+    /** @return the allocation-free client of the same process. */
+    EmbeddedClient client() {
+        if (client == null) {
+            client = new EmbeddedClient(newLink(), null, reads);
+        }
+        return client;
+    }
+
+    boolean isOpen() {
+        return !hasEnded && member.engine() == engine && engine.isServing();
+    }
+
+    boolean isAwake() {
+        return member.isAwake();
+    }
+
+    /** Lets everything else run for a moment, and for as long as this process is paused. */
+    void advance() {
+        member.errors().productRuns(false);
+        try {
+            while (isOpen()) {
+                host.advance();
+                hasEnded = host.simulatedNs() >= deadlineNs;
+                if (member.isAwake()) {
+                    break;
+                }
+            }
+        } catch (final AssertionError | RuntimeException | SimulatedCrash ex) {
+            failure = ex;
+            hasEnded = true;
+        }
+        member.errors().productRuns(true);
+    }
+
+    private Version version(final long leastIndex) {
+        while (isOpen() && (engine.appliedIndex() < leastIndex || !member.hasState())) {
+            advance();
+        }
+        if (!isOpen()) {
+            throw new KeyValueException(ReplyStatus.UNAVAILABLE);
+        }
+        return ViewVersion.local(EngineAccess.view(engine));
+    }
+
+    /** @return false if the calls failed for a reason that faults explain; their outcome is unknown then. */
+    boolean run(final Runnable calls, final long untilNs, final Coverage coverage) {
+        deadlineNs = untilNs;
+        boolean isAnswered = false;
+        member.errors().productRuns(true);
+        try {
+            calls.run();
+            isAnswered = true;
+        } catch (final RuntimeException | SimulatedCrash ex) {
+            if (isOpen() && !isExplained(ex)) {
+                throw new AssertionError("a call of the store of member " + member.id() + " failed: " + ex, ex);
+            }
+        } finally {
+            member.errors().productRuns(false);
+        }
+        if (failure != null) {
+            throw new AssertionError(failure.getMessage(), failure);
+        }
+        coverage.add(Coverage.Event.CALLER_THREAD_READ, localReadCount.sumThenReset());
+        return isAnswered;
+    }
+
+    private boolean isExplained(final Throwable thrown) {
+        if (thrown instanceof KeyValueException refusal) {
+            final int status = refusal.status();
+            if (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.UNKNOWN || status == ReplyStatus.NO_SPACE ||
+                status == ReplyStatus.UNSUPPORTED || status == ReplyStatus.UNAVAILABLE || status == ApplyStatus.STATE_FULL) {
+                return true;
+            }
+        }
+        return member.explains(thrown);
+    }
+
+    @Override
+    public void close() {
+        hasEnded = true;
+        if (member.engine() == engine) {
+            group.close();
+            CloseHelper.close(client);
+        }
+    }
+}

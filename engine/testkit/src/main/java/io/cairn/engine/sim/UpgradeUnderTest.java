@@ -1,0 +1,86 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.EngineContext;
+
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+
+/**
+ * A rolling upgrade of {@link VersionedCounters} from version 1 to 2 during the faults. Besides what holds for every custom machine: the version is
+ * switched only after all founding members have started with the new code, and it is switched in the end. Owner: one thread.
+ */
+final class UpgradeUnderTest implements MachineUnderTest {
+    private static final int OLD = 1;
+    private static final int NEW = 2;
+    private static final int PADDING_MAX = 1_500;
+
+    private final int founders;
+    private final Coverage coverage;
+    private final UserMachineUnderTest<VersionedCounters> checks;
+    /** Masks of founding members. Those that join later have the new code from the start. */
+    private long installed;
+    private long running;
+
+    UpgradeUnderTest(final FaultMix mix, final Coverage coverage) {
+        this.coverage = coverage;
+        founders = mix.members();
+        final ClusterSimulation<VersionedCounters> simulation = new ClusterSimulation<>("counters", () -> new VersionedCounters(NEW))
+            .commands(UpgradeUnderTest::command)
+            .queries(random -> new byte[] {(byte)random.nextInt(VersionedCounters.COUNTERS)});
+        checks = new UserMachineUnderTest<>(simulation, member -> new VersionedCounters(runsOldCode(member) ? OLD : NEW));
+    }
+
+    /** Padded, so that logs are compacted and members need each other's snapshots. */
+    private static byte[] command(final SplittableRandom random) {
+        final byte[] command = new byte[2 + random.nextInt(PADDING_MAX)];
+        command[0] = (byte)random.nextInt(VersionedCounters.COUNTERS);
+        command[1] = (byte)random.nextInt(100);
+        return command;
+    }
+
+    @Override
+    public void configure(final int member, final EngineContext context) {
+        if (checks.machineVersion() == NEW && Long.bitCount(running) < founders) {
+            throw new AssertionError("the machine's version was switched while only the members " + Long.toBinaryString(running) + " (mask) had it");
+        }
+        running |= installed & 1L << member;
+        checks.configure(member, context);
+    }
+
+    @Override
+    public boolean runsOldCode(final int member) {
+        return member < founders && (running & 1L << member) == 0;
+    }
+
+    @Override
+    public void installNewCode(final int member) {
+        installed |= 1L << member;
+    }
+
+    @Override
+    public boolean isSettled() {
+        return checks.machineVersion() == NEW;
+    }
+
+    @Override
+    public Workload newWorkload(final int client, final SplittableRandom random, final LongSupplier clock, final Coverage counts) {
+        return checks.newWorkload(client, random, clock, counts);
+    }
+
+    @Override
+    public void verify(final List<Integer> members) {
+        checks.verify(members);
+        coverage.add(Coverage.Event.MACHINE_UPGRADED, isSettled() ? 1 : 0);
+    }
+
+    @Override
+    public long operationCount() {
+        return checks.operationCount();
+    }
+
+    @Override
+    public String again(final long seed) {
+        return "bench/bin/cairn-bench simulate --seed " + seed;
+    }
+}
