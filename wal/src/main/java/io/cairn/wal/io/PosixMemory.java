@@ -41,10 +41,16 @@ public final class PosixMemory {
     }
 
     private static CLibrary load() {
+        // An interrupt closes the channel through which the library is unpacked, and the process would run without native code for good.
+        final boolean isInterrupted = Thread.interrupted();
         try {
             return new CLibrary();
         } catch (final RuntimeException | LinkageError failure) {
             return unavailable();
+        } finally {
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
