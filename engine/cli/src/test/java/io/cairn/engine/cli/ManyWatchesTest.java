@@ -80,9 +80,11 @@ final class ManyWatchesTest {
             writeRound(store, 3);
             final long failoverMs = (System.nanoTime() - killedNs) / 1_000_000;
             await(0, SLOW, ROUNDS * (WATCHES - SLOW));
+            final long catchUpMs = (System.nanoTime() - killedNs) / 1_000_000 - failoverMs;
             System.out.printf(Locale.ROOT,
                 "%d watches: %d connections with the writer's, %d KiB of client heap; first event on all after %d ms, after a kill %d ms; " +
-                    "put to event p50 %d us, p99 %d us%n", WATCHES, connections, heapBytes >> 10, firstRoundMs, failoverMs,
+                    "slow ones caught up in %d ms; put to event p50 %d us, p99 %d us%n",
+                WATCHES, connections, heapBytes >> 10, firstRoundMs, failoverMs, catchUpMs,
                 latenciesNs[latenciesNs.length / 2] / 1_000, latenciesNs[latenciesNs.length * 99 / 100] / 1_000);
         }
     }

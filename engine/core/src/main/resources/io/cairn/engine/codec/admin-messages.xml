@@ -71,7 +71,8 @@
     <field name="fromIndex" id="1" type="int64" description="First entry wanted"/>
     <field name="waitMs" id="2" type="int32" description="How long the answer may take where there is nothing yet"/>
     <field name="tableId" id="3" type="int32" description="Commands that concern this table; -1: any command"/>
-    <field name="flags" id="5" type="uint8" sinceVersion="3" description="1: the client decodes feature level 1; 2: it wants details; 4: it knows LAGGING"/>
+    <field name="flags" id="5" type="uint8" sinceVersion="3"
+           description="1: the client decodes feature level 1; 2: it wants details; 4: it knows LAGGING; bits 3 to 7: log2 of the reply length"/>
     <data name="prefix" id="4" type="bytesEncoding" description="Of the keys"/>
   </sbe:message>
 

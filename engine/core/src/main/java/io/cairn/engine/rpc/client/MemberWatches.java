@@ -159,7 +159,8 @@ final class MemberWatches {
             final Set<KeyFilter> filters = group.stream().map(ChangeFeed::filter).collect(Collectors.toSet());
             isShared = filters.size() > 1 || group.stream().anyMatch(feed -> feed.nextIndex() != fromIndex || feed.wantsDetails() != wantsDetails);
             historyId = connection.historyId();
-            final int flags = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LAG | (wantsDetails ? ChangesRequest.DETAILS : 0);
+            final int flags = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LAG | (wantsDetails ? ChangesRequest.DETAILS : 0) |
+                ChangesRequest.flagsOfReplyBytes(watches.bufferBytes() * filters.size());
             sent = ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.messageBytesMax());
             return sent.encode();
         }
@@ -181,7 +182,7 @@ final class MemberWatches {
             } else {
                 keyedHistoryId = sent.isSelective() ? historyId : keyedHistoryId;
                 watches.onServed(target);
-                delivery = new ReplyDelivery(reply, sent.fromIndex(), present());
+                delivery = new ReplyDelivery(reply, sent, present());
             }
         }
 

@@ -1,6 +1,7 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.rpc.protocol.ChangesReply;
+import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -15,8 +16,7 @@ import java.util.List;
 final class ReplyDelivery {
     /** Entries times watches in one slice. */
     private static final int SLICE = 1 << 13;
-    /** A member ends a reply early only if it is longer than this, or has passed more entries. */
-    private static final int SHORT_REPLY_BYTES = 64 << 10;
+    /** A member ends a reply early only if it is full, or has passed more entries than this. */
     private static final int SHORT_REPLY_ENTRIES = 200;
 
     private final ChangesReply reply;
@@ -30,10 +30,10 @@ final class ReplyDelivery {
     private final Bytes bytes = new Bytes();
     private int at;
 
-    /** @param group of watches, none of which is before {@code fromIndex}. */
-    ReplyDelivery(final ChangesReply reply, final long fromIndex, final List<ChangeFeed> group) {
+    /** @param group of watches, none of which is before the request's index. */
+    ReplyDelivery(final ChangesReply reply, final ChangesRequest request, final List<ChangeFeed> group) {
         this.reply = reply;
-        isShort = reply.entries().capacity() < SHORT_REPLY_BYTES && reply.nextIndex() - fromIndex < SHORT_REPLY_ENTRIES;
+        isShort = reply.entries().capacity() < request.replyBytes() / 4 && reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
         feeds = group.toArray(new ChangeFeed[0]);
         isAnySelective = group.stream().anyMatch(feed -> feed.filter().isSelective());
         byCommand = new boolean[feeds.length];

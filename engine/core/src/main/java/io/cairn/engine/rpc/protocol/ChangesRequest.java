@@ -35,6 +35,10 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     /** The client knows {@link ChangesReply#LAGGING}. */
     public static final int LAG = 4;
 
+    /** The bits from this one on hold the binary logarithm of the reply length that the client can buffer; 0 for any. */
+    private static final int LENGTH_SHIFT = 3;
+    private static final int REPLY_BYTES_MIN = 4 << 10;
+    private static final int REPLY_BYTES_MAX = 256 << 10;
     private static final int SCRATCH_LENGTH = 256;
 
     /** A request of one watch. */
@@ -58,6 +62,16 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     /** @return whether some commands are left out. */
     public boolean isSelective() {
         return tableId != CommandChanges.NO_TABLE || prefix.length > 0 || !filters.isEmpty();
+    }
+
+    /** @return the flags that ask for replies of about this length. Members of older releases ignore them. */
+    public static int flagsOfReplyBytes(final long bytes) {
+        return Long.numberOfTrailingZeros(Long.highestOneBit(Math.max(REPLY_BYTES_MIN, Math.min(REPLY_BYTES_MAX, bytes)))) << LENGTH_SHIFT;
+    }
+
+    /** @return the length at which a reply takes no more entries. */
+    public int replyBytes() {
+        return flags >>> LENGTH_SHIFT == 0 ? REPLY_BYTES_MAX : (int)Math.min(REPLY_BYTES_MAX, 1L << (flags >>> LENGTH_SHIFT));
     }
 
     public boolean has(final int flag) {

@@ -53,7 +53,7 @@ public final class ChangesWriter implements Changes.Taker {
     }
 
     public boolean isComplete() {
-        return length >= Math.min(REPLY_BYTES, entriesBytesMax / 2) || undecodableIndex != 0;
+        return length >= Math.min(request.replyBytes(), entriesBytesMax / 2) || undecodableIndex != 0;
     }
 
     /** @return what was collected, or null if there is nothing to send. */

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -33,6 +34,18 @@ final class AdminCodecTest {
 
     private static AdminRequest decoded(final byte[] bytes) {
         return AdminCodec.decodeRequest(new UnsafeBuffer(bytes), 0, bytes.length);
+    }
+
+    @Test
+    void shouldCarryTheFiltersOfASharedRequestAndOneThatCoversThem() {
+        final Set<KeyFilter> filters = Set.of(new KeyFilter(3, new byte[] {1, 2}), new KeyFilter(3, new byte[] {1, 3, 4}));
+        final byte[] bytes = ChangesRequest.of(7, 0, ChangesRequest.flagsOfReplyBytes(40_000), filters, 1_000).encode();
+        final ChangesRequest request = ChangesRequest.decode(new UnsafeBuffer(bytes), 0, bytes.length);
+        assertEquals(filters, Set.copyOf(request.filters()));
+        assertEquals(new KeyFilter(3, new byte[] {1}), new KeyFilter(request.tableId(), request.prefix()));
+        assertEquals(32_768, request.replyBytes());
+        assertNull(ChangesRequest.decode(new UnsafeBuffer(bytes), 0, bytes.length - 1));
+        assertEquals(List.of(), ChangesRequest.of(7, 0, 0, filters, 100).filters());
     }
 
     @Test
