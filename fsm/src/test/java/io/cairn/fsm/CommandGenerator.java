@@ -26,6 +26,7 @@ final class CommandGenerator {
     private final int valueBytesMax;
     private final int tableIdMax;
     private final boolean withExpiry;
+    private long timeMs;
 
     CommandGenerator(final Random random, final int keyCount, final int keyBytesMax, final int valueBytesMax, final int tableIdMax) {
         this.random = random;
@@ -39,6 +40,11 @@ final class CommandGenerator {
 
     UnsafeBuffer buffer() {
         return target;
+    }
+
+    /** Sets the log time near which expiry times lie. */
+    void timeMs(final long value) {
+        timeMs = value;
     }
 
     /** Encodes a command into {@link #buffer()}; its length. */
@@ -149,7 +155,9 @@ final class CommandGenerator {
         for (int i = random.nextInt(3); i > 0; i--) {
             pickKey();
             pickValue();
-            switch (random.nextInt(5)) {
+            switch (random.nextInt(6)) {
+                case 5 -> batch.ifEqual(
+                    tableId(), key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), expiryMs());
                 case 4 -> {
                     nextRange();
                     batch.ifCount(
@@ -176,6 +184,9 @@ final class CommandGenerator {
                 batch.deleteRange(tableId(), key.buffer(), 0, random.nextInt(8) == 0 ? 0 : key.length(), to, 0, random.nextInt(to.capacity() + 1));
             } else if (random.nextInt(3) == 0) {
                 batch.delete(tableId(), key.buffer(), key.offset(), key.length());
+            } else if (random.nextInt(3) == 0) {
+                batch.putUntil(
+                    tableId(), key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), expiryMs());
             } else {
                 batch.put(
                     tableId(), key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs());
@@ -215,6 +226,18 @@ final class CommandGenerator {
             return 0;
         }
         return random.nextInt(50) == 0 ? Long.MAX_VALUE : 1 + random.nextInt(500);
+    }
+
+    /** Few different times, so that a condition meets one now and then. Some have passed. */
+    private long expiryMs() {
+        if (!withExpiry || random.nextInt(3) == 0) {
+            return Long.MAX_VALUE;
+        }
+        return switch (random.nextInt(8)) {
+            case 0 -> timeMs;
+            case 1, 2, 3 -> Long.MAX_VALUE - 1;
+            default -> (timeMs / 500 + random.nextInt(3)) * 500;
+        };
     }
 
     private long delta() {

@@ -63,7 +63,15 @@ class KeyValuePropertyTest {
         final Reply expected = new Reply().wrap(MachineFixture.buffer(64 * 1024), 0, 64 * 1024);
         final List<Pinned> pinned = new ArrayList<>();
         try (MachineFixture fixture = new MachineFixture(pageSize, 1 << 16); MachineFixture other = new MachineFixture(otherPageSize, 1 << 16)) {
+            // From then on the expiry index is swept.
+            final int upgradeAt = random.nextInt(OPERATIONS / 2);
             for (int i = 0; i < OPERATIONS; i++) {
+                if (i == upgradeAt || random.nextInt(50) == 0) {
+                    for (final MachineFixture machine : List.of(fixture, other)) {
+                        machine.nextEntry(null, 0, 0).rules(i < upgradeAt ? 1 : 2, 0);
+                        machine.tick();
+                    }
+                }
                 if (random.nextInt(4) == 0) {
                     query(fixture, model, generator, actual, expected);
                 } else {
@@ -98,6 +106,7 @@ class KeyValuePropertyTest {
     private static void apply(
         final MachineFixture fixture, final MachineFixture other, final ModelKeyValueMachine model,
         final CommandGenerator generator, final Reply actual, final Reply expected) {
+        generator.timeMs(fixture.timestampMs());
         final int length = generator.nextCommand();
         assertEquals(ApplyStatus.OK, fixture.machine().validate(generator.buffer(), 0, length));
         assertTrue(fixture.machine().pagesBound(generator.buffer(), 0, length) != Integer.MIN_VALUE);

@@ -339,6 +339,8 @@ public final class ModelKeyValueMachine implements StateMachine {
             knowsAll &= tables.containsKey(tableId);
             operations.add(switch (operation.kind()) {
                 case PUT -> () -> put(tableId, key, value, ttlMs, entry, ordinal);
+                case PUT_UNTIL -> () -> tables.get(tableId).put(
+                    key, new Row(value, ttlMs, ttlMs == Long.MAX_VALUE ? 0 : entry.index() * 4096 + ordinal));
                 case INCREMENT -> () -> increment(tableId, key, ttlMs, entry, reply);
                 case DELETE_RANGE -> () -> deleteRange(tableId, key, value, 0, entry, reply);
                 default -> () -> tables.get(tableId).remove(key);
@@ -380,6 +382,8 @@ public final class ModelKeyValueMachine implements StateMachine {
             case ABSENT -> row == null;
             case PRESENT -> row != null;
             case EQUAL -> row != null && Arrays.equals(row.value, expected);
+            case EQUAL_WITH_EXPIRY -> row != null && row.expiryMs == new UnsafeBuffer(expected).getLong(0, LITTLE_ENDIAN) &&
+                Arrays.equals(row.value, Arrays.copyOfRange(expected, Long.BYTES, expected.length));
             case NOT_EQUAL -> row == null || !Arrays.equals(row.value, expected);
             default -> throw new IllegalArgumentException(kind.toString());
         };

@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.applier;
 import io.cairn.engine.fuzz.Draw;
 import io.cairn.engine.fuzz.FuzzTarget;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueBatch;
@@ -91,7 +92,18 @@ public final class CommandFuzz implements FuzzTarget {
         entry(sessions, 7, to, 0);
         entry(sessions, 6, to, 2);
         entry(sessions, 3, to, 8);
-        return List.of(commandsOnly.toByteArray(), queries.toByteArray(), sessions.toByteArray());
+        final ByteArrayOutputStream expiries = new ByteArrayOutputStream();
+        final long expiryMs = Long.MAX_VALUE - 1;
+        entry(expiries, 0, to, commands.encodeCreateTable(to, 0, key, 0, 3));
+        entry(expiries, 0, to, new KeyValueBatch().begin(to, 0).putUntil(0, key, 0, 3, value, 0, 2, expiryMs)
+            .putUntil(0, value, 0, 2, key, 0, 3, 1).increment(0, key, 0, 3, 1).length());
+        entry(expiries, 0, to, new KeyValueBatch().begin(to, 0).ifEqual(0, key, 0, 3, value, 0, 2, expiryMs).ifCount(0, key, 0, 3, key, 0, 0, 1)
+            .deleteRange(0, key, 0, 3, key, 0, 0).length());
+        entry(expiries, 0, to, commands.encodePut(to, 0, 4, key, 0, 3, value, 0, 2, 100_000));
+        entry(expiries, 0, to, commands.encodeDropTable(to, 0, key, 0, 3));
+        entry(expiries, 7, to, 0);
+        entry(expiries, 6, to, 2);
+        return List.of(commandsOnly.toByteArray(), queries.toByteArray(), sessions.toByteArray(), expiries.toByteArray());
     }
 
     private static void entry(final ByteArrayOutputStream to, final int kind, final UnsafeBuffer payload, final int length) {
@@ -116,6 +128,8 @@ public final class CommandFuzz implements FuzzTarget {
     public void accept(final byte[] input) {
         final Draw draw = new Draw(input);
         try (MachineFixture machine = new MachineFixture(512, 1 << 12); MachineFixture other = new MachineFixture(1024, 1 << 12)) {
+            machine.nextEntry(null, 0, 0).rules(FeatureLevel.CURRENT, 0);
+            other.nextEntry(null, 0, 0).rules(FeatureLevel.CURRENT, 0);
             for (int i = 0; i < ENTRIES_MAX && draw.hasMore(); i++) {
                 final int kind = draw.u8() % KINDS;
                 final byte[] bytes = draw.bytes(draw.u16());
