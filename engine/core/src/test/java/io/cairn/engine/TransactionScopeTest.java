@@ -8,6 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +48,40 @@ final class TransactionScopeTest {
     }
 
     @Test
+    void shouldRunATransactionInsideOneOfAnotherEngine() {
+        try (StoreRig rig = StoreRig.embedded(dir.resolve("a"), "invoker"); KeyValueStore store = rig.store();
+            StoreRig other = StoreRig.embedded(dir.resolve("b"), "auto"); KeyValueStore foreign = other.store()) {
+            assertEquals(2, (int)store.transaction(tx -> increment(tx) + foreign.transaction(TransactionScopeTest::increment)));
+            assertThrows(IllegalStateException.class,
+                () -> store.transaction(tx -> foreign.transaction(inner -> store.transaction(TransactionScopeTest::increment))));
+            assertEquals(1, number(store.get(KEY)));
+            assertEquals(1, number(foreign.get(KEY)));
+        }
+    }
+
+    /** Like a class of an application that implements only the abstract methods. */
+    private static KeyValueTable wrap(final KeyValueTable table) {
+        return (KeyValueTable)Proxy.newProxyInstance(KeyValueTable.class.getClassLoader(), new Class<?>[] {KeyValueTable.class},
+            (proxy, method, arguments) ->
+                method.isDefault() ? InvocationHandler.invokeDefault(proxy, method, arguments) : method.invoke(table, arguments));
+    }
+
+    @Test
+    void shouldAcceptAWrapperOfAnOwnTable() {
+        try (StoreRig rig = StoreRig.embedded(dir, "invoker"); KeyValueStore store = rig.store()) {
+            final KeyValueTable table = store.createTable("t");
+            assertEquals(2, (int)store.transaction(tx -> increment(tx.table(wrap(table))) + increment(tx.table(wrap(store)))));
+            assertEquals(1, number(table.get(KEY)));
+            assertEquals(1, number(store.get(KEY)));
+
+            store.dropTable("t");
+            assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> tx.table(wrap(table))));
+            store.createTable("t");
+            assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> tx.table(wrap(table))));
+        }
+    }
+
+    @Test
     void shouldRefuseATableOfAnotherEngine() {
         try (StoreRig rig = StoreRig.embedded(dir.resolve("a"), "auto"); KeyValueStore store = rig.store(); KeyValueStore second = rig.store();
             StoreRig other = StoreRig.embedded(dir.resolve("b"), "auto"); KeyValueStore foreign = other.store()) {
@@ -66,6 +102,8 @@ final class TransactionScopeTest {
             final KeyValueTable table = ofMember.createTable("t");
             assertEquals(1, (int)store.transaction(tx -> increment(tx.table(table))));
             assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> increment(tx.table(foreign))));
+            assertEquals(1, (int)store.transaction(tx -> foreign.transaction(TransactionScopeTest::increment)));
+            assertThrows(IllegalStateException.class, () -> store.transaction(tx -> ofMember.transaction(TransactionScopeTest::increment)));
         }
     }
 }

@@ -124,13 +124,14 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * moments; its result or exception is discarded. An exception of any other attempt aborts the transaction.
      * <p>
      * Transactions of one engine or {@code CairnClient} that contend for a key take turns, oldest first. An attempt that writes nothing logs nothing
-     * and may read any amount; if its reads may span versions, it runs again on a pinned one, as {@link #iterate} uses.
+     * and may read any amount; if its reads may span versions, it runs again on a pinned one, as {@link #iterate} uses. If no member can pin one,
+     * it logs its reads as conditions instead.
      *
      * @param body gets the default table; {@link Transaction#table} gives the others.
      * @param <T>  type of the result.
      * @return what the body returned in the attempt that committed.
      * @throws KeyValueException {@code NOT_MATCHED} if every attempt conflicted, or after 60 s of waiting for its turn; otherwise as {@link #write}.
-     * @throws IllegalStateException if it is called inside the body of another transaction.
+     * @throws IllegalStateException if it is called inside the body of another transaction on the same engine or cluster.
      */
     default <T> T transaction(final Function<Transaction, T> body) {
         throw new UnsupportedOperationException("this store has no transactions");

@@ -11,6 +11,7 @@ import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ScanRange;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,6 +77,11 @@ final class EmbeddedTable implements KeyValueTable {
 
     <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
         return calls.query(isAwaited, request, decoder);
+    }
+
+    /** Does not wait for the answer, even if the caller of this table does. */
+    <T> CompletableFuture<T> queryAsync(final Call.Request request, final Call.Decoder<T> decoder) {
+        return calls.query(false, request, decoder);
     }
 
     @Override
@@ -203,7 +209,7 @@ final class EmbeddedTable implements KeyValueTable {
             return calls.result(isAwaited, values(rows));
         }
         final List<byte[]> asked = given.stream().map(byte[]::clone).toList();
-        return new ManyKeys(this, asked, span).read().thenApply(EmbeddedTable::values).exceptionallyCompose(failure ->
+        return new ManyKeys(this, asked).read().thenApply(EmbeddedTable::values).exceptionallyCompose(failure ->
             isUnknown(failure) ? KeyValueTable.super.multiGetAsync(asked) : CompletableFuture.failedFuture(failure));
     }
 
@@ -295,16 +301,23 @@ final class EmbeddedTable implements KeyValueTable {
 
     List<Row> readRows(final List<byte[]> keys, final ReadSpan span) {
         final List<Row> rows = awaited.readLocally(span, reads -> reads.rows(id, keys));
-        return rows != null ? rows : await(new ManyKeys(awaited, keys, span).read());
+        return rows != null ? rows : new ManyKeys(awaited, keys).readLive(span);
     }
 
     Page readPage(final KeyRange range, final ReadSpan span) {
         return await(awaited.page(range, span));
     }
 
-    /** @return a version of all tables that is as current as a read that begins now. */
-    PinnedReads pin() {
-        return group.pin(this::awaitReadIndex);
+    /** @return a version of all tables that is as current as a read that begins now; null if none can be had. */
+    PinnedReads tryPin() {
+        return group.tryPin(this::awaitReadIndex);
+    }
+
+    /** Blocking. @return the table of this name in the same store; null if there is none. */
+    EmbeddedTable sibling(final String tableName) {
+        final byte[] bytes = tableName.getBytes(StandardCharsets.UTF_8);
+        return await(awaited.query(out -> out.client().tableByName(out.wrap(KEY, bytes)),
+            (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null : new EmbeddedTable(group, calls, tableName, answer.tableId())));
     }
 
     StoreGroup group() {

@@ -74,6 +74,11 @@ final class KeyQueues {
         this.waitMaxNs = waitMaxNs;
     }
 
+    /** In invoker mode a holder is further up the waiter's own stack, and cannot finish meanwhile. So it is passed at once. */
+    static KeyQueues forOneThread() {
+        return new KeyQueues(0, WAIT_MAX_NS);
+    }
+
     Turn newTurn() {
         return new Turn();
     }

@@ -2,39 +2,39 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Many keys of one table, read in groups that fit one query. Each group is of one version: if its values need several replies and the state changes
- * between them, it and the keys after it are read from a pinned version. Each thread of the store in turn, one at a time.
+ * between them, it and the keys after it are read from a pinned version. Where none can be had, the group is read again until its
+ * replies are of one version. Each thread of the store in turn, one at a time.
  */
 final class ManyKeys {
     static final int KEYS_MAX = 1_024;
 
     private static final int KEY_BYTES_MAX = 32 * 1_024;
+    private static final int REREADS_MAX = 64;
 
     private final EmbeddedTable table;
     private final List<byte[]> keys;
-    private final ReadSpan span;
     private final Row[] rows;
     private int groupStart;
     private int groupEnd;
     private ReadSpan groupSpan = new ReadSpan();
+    private boolean canPin = true;
 
-    /**
-     * @param keys that nobody changes.
-     * @param span takes the version of every reply of the live state.
-     */
-    ManyKeys(final EmbeddedTable table, final List<byte[]> keys, final ReadSpan span) {
+    /** @param keys that nobody changes. */
+    ManyKeys(final EmbeddedTable table, final List<byte[]> keys) {
         this.table = table;
         this.keys = keys;
-        this.span = span;
         rows = new Row[keys.size()];
     }
 
@@ -43,12 +43,36 @@ final class ManyKeys {
         return readFrom(0).thenApply(end -> Arrays.asList(rows));
     }
 
+    /** Blocking. As {@link #read}, but the rows may be of several versions, which the span takes. */
+    List<Row> readLive(final ReadSpan span) {
+        int next = 0;
+        while (next < keys.size()) {
+            final int until = endOfQuery(next);
+            next = table.await(table.query(request(next, until), decoder(next, until, span)));
+        }
+        return Arrays.asList(rows);
+    }
+
+    private Call.Request request(final int from, final int until) {
+        return out -> out.client().getMany(table.id(), keys.subList(from, until));
+    }
+
+    private Call.Decoder<Integer> decoder(final int from, final int until, final ReadSpan span) {
+        return (status, index, answer) -> {
+            // Parts that are asked for at once may be answered on two connections.
+            synchronized (span) {
+                span.add(index);
+            }
+            return take(answer, from, until);
+        };
+    }
+
     private CompletableFuture<Integer> readFrom(final int from) {
         CompletableFuture<Integer> next = CompletableFuture.completedFuture(from);
         // A loop for answers that are there already, where thenCompose would recurse.
         while (next.isDone() && !next.isCompletedExceptionally()) {
             if (!groupSpan.isOneVersion()) {
-                return next.thenApply(ignore -> readPinned());
+                return next.thenApply(ignore -> reread()).thenCompose(this::readFrom);
             }
             final int first = next.join();
             if (first == keys.size()) {
@@ -59,20 +83,20 @@ final class ManyKeys {
                 groupEnd = endOfQuery(first);
                 groupSpan = new ReadSpan();
             }
-            final int until = groupEnd;
-            next = table.query(out -> out.client().getMany(table.id(), keys.subList(first, until)), (status, index, answer) -> {
-                span.add(index);
-                groupSpan.add(index);
-                return take(answer, first, until);
-            });
+            next = table.query(request(first, groupEnd), decoder(first, groupEnd, groupSpan));
         }
         return next.thenCompose(this::readFrom);
     }
 
-    /** Blocks: for an asynchronous call this is a callback, which may. */
-    private int readPinned() {
+    /** Blocks: for an asynchronous call this is a callback, which may. @return the first key that is still to be read. */
+    private int reread() {
         Arrays.fill(rows, groupStart, rows.length, null);
-        try (PinnedReads pinned = table.pin()) {
+        groupSpan = new ReadSpan();
+        try (PinnedReads pinned = canPin ? table.tryPin() : null) {
+            canPin = pinned != null;
+            if (!canPin) {
+                return rereadLive();
+            }
             int next = groupStart;
             while (next < keys.size()) {
                 final int until = endOfQuery(next);
@@ -80,6 +104,35 @@ final class ManyKeys {
             }
             return next;
         }
+    }
+
+    /** Splits the group into parts that fit one reply each and asks for all at once, so that a write seldom comes between their answers. */
+    private int rereadLive() {
+        List<Integer> bounds = List.of(groupStart, groupEnd);
+        for (int count = 0; count < REREADS_MAX; count++) {
+            Arrays.fill(rows, groupStart, groupEnd, null);
+            final ReadSpan span = new ReadSpan();
+            final List<CompletableFuture<Integer>> parts = new ArrayList<>();
+            for (int i = 1; i < bounds.size(); i++) {
+                parts.add(table.queryAsync(request(bounds.get(i - 1), bounds.get(i)), decoder(bounds.get(i - 1), bounds.get(i), span)));
+            }
+            parts.forEach(table::await);
+            final List<Integer> finer = new ArrayList<>(List.of(groupStart));
+            for (int i = 1; i < bounds.size(); i++) {
+                final int until = bounds.get(i);
+                for (int next = parts.get(i - 1).join(); next < until;) {
+                    finer.add(next);
+                    next = table.await(table.query(request(next, until), decoder(next, until, span)));
+                }
+                finer.add(until);
+            }
+            if (span.isOneVersion()) {
+                return groupEnd;
+            }
+            bounds = finer;
+        }
+        throw new KeyValueException(ReplyStatus.UNAVAILABLE, "writes came between the replies to a multiGet " + REREADS_MAX +
+            " times, and no member could pin a version for it; ask for fewer keys at once");
     }
 
     private int endOfQuery(final int from) {

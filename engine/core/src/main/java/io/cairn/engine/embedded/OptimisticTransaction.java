@@ -34,6 +34,9 @@ final class OptimisticTransaction {
     private final PinnedReads pinned;
     private final ReadSpan span = new ReadSpan();
     private final Map<Integer, TransactionTable> tables = new TreeMap<>();
+    private final Map<String, EmbeddedTable> tablesByName = new HashMap<>();
+    /** The attempt in whose body this one runs, or null. */
+    private final OptimisticTransaction outer = CURRENT.get();
     private boolean hasContradictoryReads;
     private boolean isReading;
     private boolean isOver;
@@ -44,17 +47,24 @@ final class OptimisticTransaction {
         this.pinned = pinned;
     }
 
-    /** In invoker mode, unrelated callbacks run on this thread while a body waits for a read. They may start transactions. */
-    static void checkNotNested() {
-        final OptimisticTransaction outer = CURRENT.get();
-        if (outer != null && !outer.isReading) {
-            throw new IllegalStateException(
-                "a transaction was started inside the body of another, and would commit in each of its attempts; use the outer Transaction instead");
+    /**
+     * Refuses a transaction inside another on the same state. In invoker mode, unrelated callbacks run on this thread while a body waits for a read.
+     * They may start transactions.
+     */
+    static void checkNotNested(final EmbeddedTable table) {
+        for (OptimisticTransaction attempt = CURRENT.get(); attempt != null && !attempt.isReading; attempt = attempt.outer) {
+            if (attempt.isOnStateOf(table)) {
+                throw new IllegalStateException("a transaction was started inside the body of another, and would commit in each of its attempts; " +
+                    "use the outer Transaction instead");
+            }
         }
     }
 
+    private boolean isOnStateOf(final EmbeddedTable table) {
+        return read(() -> table.sharesStateWith(defaultTable));
+    }
+
     <T> T run(final Function<Transaction, T> body) {
-        final OptimisticTransaction outer = CURRENT.get();
         try {
             CURRENT.set(this);
             return body.apply(table(defaultTable));
@@ -71,11 +81,23 @@ final class OptimisticTransaction {
         checkActive();
         // A store, or an application's wrapper, passes on the table that does its work.
         final KeyValueTable inner = Objects.requireNonNull(table, "table").call(CompletableFuture::completedFuture);
-        if (!(inner instanceof EmbeddedTable own) || !defaultTable.sharesStateWith(own)) {
+        final EmbeddedTable own = inner instanceof EmbeddedTable embedded ? embedded : ownTableLike(inner);
+        if (own == null || !isOnStateOf(own)) {
             throw new IllegalArgumentException(
                 "table '" + table.name() + "' belongs to another engine or cluster; open it through the store that runs the transaction");
         }
         return tables.computeIfAbsent(own.id(), id -> new TransactionTable(this, own));
+    }
+
+    /** A wrapper that does not delegate {@code call} hides its engine, so only its name and id can be checked. */
+    private EmbeddedTable ownTableLike(final KeyValueTable wrapper) {
+        final String name = wrapper.name();
+        EmbeddedTable own = tablesByName.get(name);
+        if (own == null) {
+            own = read(() -> defaultTable.sibling(name));
+            tablesByName.put(name, own);
+        }
+        return own != null && own.id() == wrapper.id() ? own : null;
     }
 
     void checkActive() {
@@ -136,14 +158,22 @@ final class OptimisticTransaction {
         if (writes == 0) {
             return null;
         }
-        if (Math.max(sum(TransactionTable::conditionCount), writes) > Limits.BATCH_OPERATIONS_MAX ||
-            sum(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
+        final WriteBatch batch = toConditions();
+        if (batch == null || writes > Limits.BATCH_OPERATIONS_MAX) {
             throw new KeyValueException(ApplyStatus.BATCH_TOO_LARGE, "a transaction that writes has at most " + Limits.BATCH_OPERATIONS_MAX +
                 " reads, " + Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
         }
+        tables.values().forEach(table -> table.addWrites(batch));
+        return batch;
+    }
+
+    /** @return a batch that demands what the body read; null if that is more than a batch holds. */
+    WriteBatch toConditions() {
+        if (sum(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX || sum(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
+            return null;
+        }
         final WriteBatch batch = new WriteBatch();
         tables.values().forEach(table -> table.addConditions(batch));
-        tables.values().forEach(table -> table.addWrites(batch));
         return batch;
     }
 

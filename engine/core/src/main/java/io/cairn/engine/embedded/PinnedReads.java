@@ -20,7 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 
 /** Reads of one pinned version, for a transaction or a {@code multiGet}. They fail as reads of the live state do. One thread. */
 final class PinnedReads implements AutoCloseable {
@@ -39,28 +39,41 @@ final class PinnedReads implements AutoCloseable {
 
     /**
      * @param permits bounds the versions that are open at once; ignored after a long wait, since their holders may be waiting for this thread.
-     * @throws KeyValueException {@code UNSUPPORTED} if this store or the members' release cannot pin versions.
+     * @return null if queries are answered but no version can be had: the members are in invoker mode, of an early release, or hold too many.
      */
-    static PinnedReads open(final Semaphore permits, final Supplier<Version> source) {
+    static PinnedReads tryOpen(final Semaphore permits, final LongSupplier readIndex, final Version.Source source) {
         boolean hasPermit = false;
         try {
             hasPermit = permits.tryAcquire(PERMIT_WAIT_S, TimeUnit.SECONDS);
-            final PinnedReads reads = new PinnedReads(source.get(), hasPermit ? permits : null);
+            final Version version = openOrNull(source, readIndex.getAsLong());
+            if (version == null) {
+                return null;
+            }
+            final PinnedReads reads = new PinnedReads(version, hasPermit ? permits : null);
             hasPermit = false;
             return reads;
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
             throw interrupted();
-        } catch (final KeyValueException ex) {
-            throw ex.status() == ApplyStatus.MALFORMED ? new KeyValueException(ReplyStatus.UNSUPPORTED) : ex;
-        } catch (final UnsupportedOperationException ex) {
-            throw new KeyValueException(ReplyStatus.UNSUPPORTED, ex.getMessage());
-        } catch (final EngineException ex) {
-            throw asReadFailure(ex);
         } finally {
             if (hasPermit) {
                 permits.release();
             }
+        }
+    }
+
+    private static Version openOrNull(final Version.Source source, final long leastIndex) {
+        try {
+            return source.open(leastIndex);
+        } catch (final KeyValueException ex) {
+            if (ex.status() != ApplyStatus.MALFORMED && ex.status() != ReplyStatus.UNSUPPORTED && ex.status() != ReplyStatus.UNAVAILABLE) {
+                throw ex;
+            }
+            return null;
+        } catch (final UnsupportedOperationException ex) {
+            return null;
+        } catch (final EngineException ex) {
+            throw asReadFailure(ex);
         }
     }
 

@@ -18,7 +18,7 @@ public final class StoreGroup implements AutoCloseable {
     private static final int REMOTE_PINS_MAX = 4;
 
     private final CallbackExecutor callbacks = new CallbackExecutor();
-    private final KeyQueues keyQueues = new KeyQueues();
+    private final KeyQueues keyQueues;
     private final AtomicInteger sessionUsers = new AtomicInteger();
     private final Supplier<EmbeddedClient> clients;
     private final long sessionTimeoutNs;
@@ -74,6 +74,7 @@ public final class StoreGroup implements AutoCloseable {
         this.areRepliesSlow = areRepliesSlow;
         this.localReads = localReads;
         this.versions = versions;
+        keyQueues = isInvoker ? KeyQueues.forOneThread() : new KeyQueues();
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
@@ -165,8 +166,8 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     /** @param readIndex waits for the index that the version must include. */
-    PinnedReads pin(final LongSupplier readIndex) {
-        return PinnedReads.open(pins, () -> version(readIndex.getAsLong()));
+    PinnedReads tryPin(final LongSupplier readIndex) {
+        return PinnedReads.tryOpen(pins, readIndex, this::version);
     }
 
     KeyQueues keyQueues() {

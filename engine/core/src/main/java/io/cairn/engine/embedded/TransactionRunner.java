@@ -20,7 +20,7 @@ import java.util.function.Function;
  * <li>An attempt that wrote commits only while it holds its keys in the {@link KeyQueues}. If another transaction has them, it logs nothing, waits
  * for its turn and runs again. A body never waits for another transaction.</li>
  * <li>An attempt that wrote nothing, or threw, logs nothing. Its outcome counts if its reads were of one version; if not, the next attempt reads a
- * pinned version.</li>
+ * pinned version. Where none can be had, as from members in invoker mode, later attempts log their reads as conditions to validate them.</li>
  * </ul>
  */
 final class TransactionRunner {
@@ -36,6 +36,7 @@ final class TransactionRunner {
     private final Map<KeyQueues.Key, KeyQueues.Use> wanted = new HashMap<>();
     private int conflicts;
     private int versionsLost;
+    private boolean canPin = true;
 
     private enum Next { LIVE, PINNED, DONE }
 
@@ -47,7 +48,7 @@ final class TransactionRunner {
 
     static <T> T run(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final Function<Transaction, T> body) {
         Objects.requireNonNull(body, "body");
-        OptimisticTransaction.checkNotNested();
+        OptimisticTransaction.checkNotNested(defaultTable);
         try (KeyQueues.Turn turn = defaultTable.group().keyQueues().newTurn()) {
             return new TransactionRunner(store, defaultTable, turn).run(body);
         }
@@ -72,7 +73,7 @@ final class TransactionRunner {
             if (hasLostVersion(attempt)) {
                 next = Next.PINNED;
             } else if (batch == null) {
-                next = attempt.hasConsistentReads() ? Next.DONE : Next.PINNED;
+                next = hasValidReads(attempt) ? Next.DONE : Next.PINNED;
             } else {
                 next = commit(attempt, batch);
             }
@@ -86,13 +87,37 @@ final class TransactionRunner {
 
     /** @return null if versions cannot be pinned here: the attempt then tries the live state again. */
     private PinnedReads pin() {
+        final PinnedReads pinned = canPin ? defaultTable.tryPin() : null;
+        canPin = pinned != null;
+        return pinned;
+    }
+
+    /** Whether one version holds everything that the attempt read. If not, and the next one cannot be pinned, this waits for its turn. */
+    private boolean hasValidReads(final OptimisticTransaction attempt) {
+        if (attempt.hasConsistentReads()) {
+            return true;
+        }
+        if (canPin) {
+            return false;
+        }
+        if (readsHoldInLog(attempt)) {
+            return true;
+        }
+        onConflict(attempt);
+        turn.acquire(wanted);
+        return false;
+    }
+
+    /** @return false also if the members cannot take these conditions: an attempt between two writes may still succeed. */
+    private boolean readsHoldInLog(final OptimisticTransaction attempt) {
+        final WriteBatch conditions = attempt.hasContradictoryReads() ? null : attempt.toConditions();
         try {
-            return defaultTable.pin();
+            return conditions != null && store.write(conditions).isApplied();
         } catch (final KeyValueException ex) {
-            if (ex.status() != ReplyStatus.UNSUPPORTED) {
+            if (isOutage(ex.status())) {
                 throw ex;
             }
-            return null;
+            return false;
         }
     }
 
@@ -104,12 +129,12 @@ final class TransactionRunner {
         return loss != null;
     }
 
-    private static boolean mayStemFromMixedReads(final OptimisticTransaction attempt, final Throwable thrown) {
+    private boolean mayStemFromMixedReads(final OptimisticTransaction attempt, final Throwable thrown) {
         if (thrown instanceof KeyValueException failed && isOutage(failed.status())) {
             return false;
         }
         try {
-            return !attempt.hasConsistentReads();
+            return !hasValidReads(attempt);
         } catch (final KeyValueException ex) {
             ex.addSuppressed(thrown);
             throw ex;

@@ -84,6 +84,21 @@ final class KeyQueuesTest {
     }
 
     @Test
+    void shouldNeverWaitWhenOneThreadRunsAllTransactions() {
+        final KeyQueues queues = KeyQueues.forOneThread();
+        final Turn outer = queues.newTurn();
+        outer.acquire(reads("a"));
+        // A wait would throw.
+        Thread.currentThread().interrupt();
+        try (Turn ofCallback = queues.newTurn()) {
+            ofCallback.acquire(reads("a"));
+        } finally {
+            Thread.interrupted();
+        }
+        assertTrue(outer.tryAcquire(reads("a")));
+    }
+
+    @Test
     void shouldLeaveTheQueueWhenTheWaitIsTooLongOrInterrupted() {
         final KeyQueues brief = new KeyQueues(HOUR_NS, 1_000_000);
         assertEquals(ApplyStatus.NOT_MATCHED, failedWait(brief));
