@@ -44,6 +44,9 @@ final class TransactionScopeTest {
             final CompletableFuture<Integer> callback = store.putAsync(KEY, bytes(1)).thenApply(index -> second.transaction(tx -> 7));
             assertEquals(2, store.transaction(TransactionScopeTest::increment));
             assertEquals(7, store.await(callback));
+
+            final CompletableFuture<Integer> other = store.putAsync(KEY, bytes(1)).thenApply(index -> second.transaction(tx -> 7));
+            assertEquals(7, (int)store.transaction(tx -> store.await(other)), "a body that waits outside its own reads");
         }
     }
 

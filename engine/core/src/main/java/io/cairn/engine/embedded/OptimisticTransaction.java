@@ -16,7 +16,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 /**
@@ -38,7 +37,6 @@ final class OptimisticTransaction {
     /** The attempt in whose body this one runs, or null. */
     private final OptimisticTransaction outer = CURRENT.get();
     private boolean hasContradictoryReads;
-    private boolean isReading;
     private boolean isOver;
 
     /** @param pinned closed when the body ends; null to read the live state. */
@@ -47,21 +45,25 @@ final class OptimisticTransaction {
         this.pinned = pinned;
     }
 
-    /**
-     * Refuses a transaction inside another on the same state. In invoker mode, unrelated callbacks run on this thread while a body waits for a read.
-     * They may start transactions.
-     */
+    /** Refuses a transaction inside another on the same engine or cluster. */
     static void checkNotNested(final EmbeddedTable table) {
-        for (OptimisticTransaction attempt = CURRENT.get(); attempt != null && !attempt.isReading; attempt = attempt.outer) {
-            if (attempt.isOnStateOf(table)) {
+        for (OptimisticTransaction attempt = CURRENT.get(); attempt != null; attempt = attempt.outer) {
+            if (table.sharesStateWith(attempt.defaultTable)) {
                 throw new IllegalStateException("a transaction was started inside the body of another, and would commit in each of its attempts; " +
                     "use the outer Transaction instead");
             }
         }
     }
 
-    private boolean isOnStateOf(final EmbeddedTable table) {
-        return read(() -> table.sharesStateWith(defaultTable));
+    /** In invoker mode, callbacks run on the thread of a body that waits for a store. They are no part of it, and may start transactions. */
+    static void runOutside(final Callback callback) {
+        final OptimisticTransaction waiting = CURRENT.get();
+        try {
+            CURRENT.set(null);
+            callback.run();
+        } finally {
+            CURRENT.set(waiting);
+        }
     }
 
     <T> T run(final Function<Transaction, T> body) {
@@ -82,7 +84,7 @@ final class OptimisticTransaction {
         // A store, or an application's wrapper, passes on the table that does its work.
         final KeyValueTable inner = Objects.requireNonNull(table, "table").call(CompletableFuture::completedFuture);
         final EmbeddedTable own = inner instanceof EmbeddedTable embedded ? embedded : ownTableLike(inner);
-        if (own == null || !isOnStateOf(own)) {
+        if (own == null || !defaultTable.sharesStateWith(own)) {
             throw new IllegalArgumentException(
                 "table '" + table.name() + "' belongs to another engine or cluster; open it through the store that runs the transaction");
         }
@@ -91,12 +93,7 @@ final class OptimisticTransaction {
 
     /** A wrapper that does not delegate {@code call} hides its engine, so only its name and id can be checked. */
     private EmbeddedTable ownTableLike(final KeyValueTable wrapper) {
-        final String name = wrapper.name();
-        EmbeddedTable own = tablesByName.get(name);
-        if (own == null) {
-            own = read(() -> defaultTable.sibling(name));
-            tablesByName.put(name, own);
-        }
+        final EmbeddedTable own = tablesByName.computeIfAbsent(wrapper.name(), defaultTable::sibling);
         return own != null && own.id() == wrapper.id() ? own : null;
     }
 
@@ -107,20 +104,11 @@ final class OptimisticTransaction {
     }
 
     Row row(final EmbeddedTable table, final byte[] key) {
-        return read(() -> pinned == null ? table.readRow(key, span) : pinned.row(table.id(), key));
+        return pinned == null ? table.readRow(key, span) : pinned.row(table.id(), key);
     }
 
     Page page(final EmbeddedTable table, final KeyRange range) {
-        return read(() -> pinned == null ? table.readPage(range, span) : pinned.page(table.id(), range));
-    }
-
-    private <T> T read(final Supplier<T> read) {
-        isReading = true;
-        try {
-            return read.get();
-        } finally {
-            isReading = false;
-        }
+        return pinned == null ? table.readPage(range, span) : pinned.page(table.id(), range);
     }
 
     /** Two reads of one key disagreed. */

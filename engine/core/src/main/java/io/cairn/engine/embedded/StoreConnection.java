@@ -333,7 +333,7 @@ final class StoreConnection {
         for (Callback task = nextInvokerTask(); task != null; task = nextInvokerTask()) {
             isIdle = false;
             try {
-                task.run();
+                OptimisticTransaction.runOutside(task);
             } catch (final OutOfMemoryError ex) {
                 dispatch(task);
                 throw ex;
