@@ -1,14 +1,18 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.BitSet;
+import java.util.function.BooleanSupplier;
 
 /**
  * The bytes of a file as the disk gives them, read piece by piece into memory of its own: through a mapping, one sector that the disk cannot read
@@ -16,7 +20,7 @@ import java.util.BitSet;
  * <p>
  * Where a piece cannot be read its pages are tried one by one. Those that fail are remembered and hold 0xFF in every byte, which is no header, no
  * record, mark or footer; whoever finds something wrong asks {@link #problem} first. Only a lasting error counts ({@link ReadRetry}), and only while
- * another page of the file can be read. Any other error is thrown, so that nothing is truncated or marked faulty because of it.
+ * other data can be read. Any other error is thrown, so that nothing is truncated or marked faulty because of it.
  * <p>
  * One thread; the file may be in use by others meanwhile.
  */
@@ -24,9 +28,12 @@ final class FileBytes {
     /** A piece for whoever reads a whole segment. */
     static final int PIECE_LENGTH = 1 << 20;
     private static final int PAGE_LENGTH = SegmentDescriptor.PAGE_LENGTH;
+    private static final int PROBES = 4;
     private static final byte UNREADABLE = (byte)0xFF;
 
     private final int pieceLength;
+    private final boolean isRetrying;
+    private final BooleanSupplier isOtherFileReadable;
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private ByteBuffer memory;
     private BitSet unreadable = new BitSet();
@@ -36,7 +43,32 @@ final class FileBytes {
     private int until;
 
     FileBytes(final int pieceLength) {
+        this(pieceLength, true, () -> false);
+    }
+
+    private FileBytes(final int pieceLength, final boolean isRetrying, final BooleanSupplier isOtherFileReadable) {
         this.pieceLength = pieceLength;
+        this.isRetrying = isRetrying;
+        this.isOtherFileReadable = isOtherFileReadable;
+    }
+
+    /** For recovery: another file of the log also shows that the device works, so that a file may be unreadable as a whole. */
+    static FileBytes ofLog(final int pieceLength, final StorageIo io, final Path dir) {
+        return new FileBytes(pieceLength, true,
+            () -> isFileReadable(io, dir.resolve(LogIdentity.FILE_NAME)) || isFileReadable(io, dir.resolve(StableFile.FILE_NAME)));
+    }
+
+    private static boolean isFileReadable(final StorageIo io, final Path path) {
+        try (StorageFile other = io.open(path, OpenMode.READ)) {
+            return ReadRetry.isReadable(other, 0);
+        } catch (final StorageException failure) {
+            return false;
+        }
+    }
+
+    /** For a thread that must not pause, and that changes nothing because of what it reads. A page that fails twice counts as unreadable. */
+    static FileBytes withoutRetries(final int pieceLength) {
+        return new FileBytes(pieceLength, false, () -> false);
     }
 
     /**
@@ -162,9 +194,8 @@ final class FileBytes {
             final int count = Math.min(PAGE_LENGTH, wanted - at);
             final StorageException failure = failed.get(page) && !lasting.get(page) ? tryToRead(at, count) : null;
             if (failure != null) {
-                final int control = failed.nextClearBit(0);
-                final boolean isInRun = page > 0 && lasting.get(page - 1) && isPageReadable(control);
-                lasting.set(page, isInRun || isLasting(at, count, failure, control));
+                final boolean needsRetries = isRetrying && !(page > 0 && lasting.get(page - 1) && isDeviceUsable(failed));
+                lasting.set(page, !needsRetries || isLasting(at, count, failure, failed));
             }
             if (lasting.get(page)) {
                 buffer.setMemory(at, count, UNREADABLE);
@@ -177,14 +208,22 @@ final class FileBytes {
         return (from + at) / PAGE_LENGTH;
     }
 
-    private boolean isPageReadable(final int page) {
-        return (long)page * PAGE_LENGTH < length && ReadRetry.isReadable(file, (long)page * PAGE_LENGTH);
+    /** Bad sectors come in runs, so the probes are spread over the whole file. */
+    private boolean isDeviceUsable(final BitSet failed) {
+        final long pages = (file.size() + PAGE_LENGTH - 1) / PAGE_LENGTH;
+        for (int probe = 0; probe < PROBES; probe++) {
+            final int page = failed.nextClearBit((int)(Math.max(0, pages - 1) * probe / (PROBES - 1)));
+            if (page < pages && ReadRetry.isReadable(file, (long)page * PAGE_LENGTH)) {
+                return true;
+            }
+        }
+        return isOtherFileReadable.getAsBoolean();
     }
 
     /** @return false if the page was read after all. */
-    private boolean isLasting(final int at, final int count, final StorageException failure, final int control) {
+    private boolean isLasting(final int at, final int count, final StorageException failure, final BitSet failed) {
         try {
-            ReadRetry.repeat(file, failure, () -> readPiece(at, count), () -> isPageReadable(control));
+            ReadRetry.repeat(file, failure, () -> readPiece(at, count), () -> isDeviceUsable(failed));
             return false;
         } catch (final StorageException last) {
             if (last.kind() != StorageException.Kind.DAMAGED) {

@@ -37,7 +37,7 @@ public final class LogCursor implements AutoCloseable {
     private final LogRepair repairs;
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private final ReadAhead readAhead;
-    private final FileBytes bytes = new FileBytes(PIECE_LENGTH);
+    private final FileBytes bytes;
     private volatile Segment pinned;
     private long standsAt;
 
@@ -69,6 +69,8 @@ public final class LogCursor implements AutoCloseable {
         this.log = log;
         this.registry = registry;
         this.positions = positions;
+        // A member's cursor runs on the Sequencer too. It only raises a suspicion, which the Syncer examines with retries.
+        bytes = log.isMember() ? FileBytes.withoutRetries(PIECE_LENGTH) : new FileBytes(PIECE_LENGTH);
         faulty = log.faulty();
         repairs = log.repairs();
         readAhead = log.allocator().newReadAhead();

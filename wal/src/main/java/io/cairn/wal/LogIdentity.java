@@ -86,7 +86,7 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         final int length;
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
             length = (int)Math.min(FILE_LENGTH, file.size());
-            final FileBytes bytes = new FileBytes(FILE_LENGTH).open(file, FILE_LENGTH);
+            final FileBytes bytes = FileBytes.ofLog(FILE_LENGTH, storageIo, dir).open(file, FILE_LENGTH);
             page.putBytes(0, new UnsafeBuffer(bytes.at(0, FILE_LENGTH), FILE_LENGTH), 0, FILE_LENGTH);
             if (bytes.problem(0, FILE_LENGTH) != null) {
                 throw new WalException(WalException.Kind.CORRUPT, path + ": " + bytes.problem(0, FILE_LENGTH), "restore the file from a copy");

@@ -33,7 +33,7 @@ final class ReadAhead {
     /** Where touching began in that segment. The allocator's thread. */
     private int touchedFrom;
     /** What is read of the segment of that id before its mapping is touched. The allocator's thread. */
-    private final FileBytes bytes = new FileBytes(PIECE_LENGTH);
+    private final FileBytes bytes = FileBytes.withoutRetries(PIECE_LENGTH);
     private long bytesId;
     /** Of what was read, so that reading it cannot be left out. */
     private long sum;

@@ -18,7 +18,7 @@ final class RecoveredLog {
     final List<SegmentScan> chain = new ArrayList<>();
     /** Segments of a damaged log that were read and forced, and have no valid footer. */
     final List<Segment> repairable = new ArrayList<>();
-    final FileBytes bytes = new FileBytes(FileBytes.PIECE_LENGTH);
+    final FileBytes bytes;
     Evidence evidence;
     long firstIndex;
     LogEnd end = new LogEnd(0, 0, 0, 0);
@@ -35,6 +35,7 @@ final class RecoveredLog {
         this.metadata = metadata;
         this.allocator = allocator;
         this.directory = directory;
+        bytes = FileBytes.ofLog(FileBytes.PIECE_LENGTH, context.storageIo(), context.dir());
     }
 
     /** @return null if the header or the length of the file is damaged; {@link #problem()} says how. */

@@ -21,12 +21,13 @@ final class SegmentDirectory {
     private final StorageIo storageIo;
     private final Path dir;
     private final long clusterId;
-    private final FileBytes head = new FileBytes(SegmentDescriptor.PAGE_LENGTH);
+    private final FileBytes head;
 
     SegmentDirectory(final StorageIo storageIo, final Path dir, final long clusterId) {
         this.storageIo = storageIo;
         this.dir = dir;
         this.clusterId = clusterId;
+        head = FileBytes.ofLog(SegmentDescriptor.PAGE_LENGTH, storageIo, dir);
     }
 
     long clusterId() {

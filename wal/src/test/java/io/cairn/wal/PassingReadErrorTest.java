@@ -4,13 +4,16 @@ import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.layout.SegmentDescriptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -57,6 +60,39 @@ final class PassingReadErrorTest {
                     fixture.log.close();
                 }
             }
+        }
+    }
+
+    private static Path firstSegment(final SimulatedStorageIo image) {
+        return new WalInspector(image, DIR).segments().get(0).file();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8192, LogFixture.SEGMENT_BYTES})
+    void shouldStillMarkEntriesFaultyWhenARunOfSectorsStaysUnreadable(final int length) {
+        try (SimulatedStorageIo image = crashed(false)) {
+            image.damageUnreadable(firstSegment(image), 0, length);
+            try (WriteAheadLog log = new WriteAheadLog(new LogFixture(DIR, image).context().singleMember(false).conclude())) {
+                assertEquals(ENTRIES, log.lastIndex());
+                assertFalse(log.recovery().findings().isEmpty());
+            }
+        }
+    }
+
+    @Test
+    void shouldLeaveTheRetriesOfAMembersCursorToTheSyncer() {
+        try (SimulatedStorageIo image = crashed(false);
+            WriteAheadLog log = new WriteAheadLog(new LogFixture(DIR, image).context().singleMember(false).conclude());
+            LogCursor cursor = log.newCursor()) {
+            image.damageUnreadable(firstSegment(image), SegmentDescriptor.RECORDS_OFFSET, 1);
+            final int[] reads = {0};
+            image.faults((number, operation, path) -> {
+                reads[0] += operation == SimulatedOperation.READ ? 1 : 0;
+                return null;
+            });
+            assertFalse(cursor.next());
+            assertTrue(reads[0] <= 2 + LogFixture.SEGMENT_BYTES / SegmentDescriptor.PAGE_LENGTH, reads[0] + " reads");
+            assertTrue(log.repairs().examineSuspect());
         }
     }
 

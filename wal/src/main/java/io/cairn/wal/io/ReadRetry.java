@@ -57,6 +57,32 @@ public final class ReadRetry {
     }
 
     /**
+     * Tells a file whose metadata lies on a bad sector from one that cannot be opened for now.
+     *
+     * @param io      that has failed.
+     * @param failure of any operation on a file.
+     * @return true if the system has reported a media error, and reports one at every attempt to open the file.
+     */
+    public static boolean isLastingAtOpen(final StorageIo io, final StorageException failure) {
+        StorageException last = failure;
+        for (int attempt = 0; last.getCause() instanceof IOException cause && isMediaError(cause); attempt++) {
+            if (attempt == ATTEMPTS) {
+                return true;
+            }
+            if (io instanceof MappedStorageIo) {
+                pause(FIRST_PAUSE_NS << attempt);
+            }
+            try {
+                io.open(failure.path(), OpenMode.READ).close();
+                return false;
+            } catch (final StorageException again) {
+                last = again;
+            }
+        }
+        return false;
+    }
+
+    /**
      * Reads one page to see whether the device works. Where the file system allows it, the read bypasses the system's page cache.
      *
      * @param file     any file.
