@@ -41,13 +41,13 @@ public final class SnapshotDamage {
      * Reads a page again that a page cache could not read.
      *
      * @param finding of {@link SnapshotStore#takeDamage}.
-     * @return false if the page is intact, so that the error has passed; true if it is damaged or its snapshot is no longer in use.
+     * @return true if its snapshot is damaged; false if the page is intact, or its snapshot was removed or never published.
      * @throws StorageException if the page cannot be read now, for a reason that may pass.
      */
     public boolean isConfirmed(final SnapshotFinding finding) {
         final SnapshotManifest manifest = shelf.catalog.get(finding.snapshot());
         if (manifest == null) {
-            return true;
+            return shelf.isKnownDamaged(finding.snapshot());
         }
         final Findings findings = new Findings(manifest.name());
         try (ChainElement element = ChainElement.open(context.storageIo(), context.dir().resolve(manifest.name()), manifest.layout(), findings)) {

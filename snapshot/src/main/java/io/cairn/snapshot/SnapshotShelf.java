@@ -128,6 +128,10 @@ final class SnapshotShelf {
         damagedCount++;
     }
 
+    boolean isKnownDamaged(final String name) {
+        return rejected.contains(name) || damaged.contains(name + SnapshotNames.DAMAGED);
+    }
+
     /** Sets the rejected snapshots aside, unless no other is left that the log is sure to continue: the last chain keeps its names. */
     void renameUnlessLast() {
         if (newest != null && newestIndex >= releasedIndex || received.containsAll(rejected)) {
@@ -139,7 +143,7 @@ final class SnapshotShelf {
     void renameRejected(final long afterIndex) {
         for (final String name : List.copyOf(rejected)) {
             if (SnapshotNames.index(name) > afterIndex) {
-                final String error = directory.contains(name) ? directory.setAside(name) : null;
+                final String error = directory.mayContain(name) ? directory.setAside(name) : null;
                 if (error != null) {
                     error("the snapshot " + name + " is damaged, and " + error);
                     continue;
@@ -147,7 +151,7 @@ final class SnapshotShelf {
                 rejected.remove(name);
                 damaged.remove(name + SnapshotNames.DAMAGED);
                 damagedAtOpen.remove(name + SnapshotNames.DAMAGED);
-                if (directory.contains(name + SnapshotNames.DAMAGED)) {
+                if (directory.mayContain(name + SnapshotNames.DAMAGED)) {
                     damaged.add(name + SnapshotNames.DAMAGED);
                 }
             }

@@ -352,8 +352,12 @@ public final class SnapshotStore implements AutoCloseable {
         }
         // One that was set aside under this name is what the one that comes replaces.
         shelf.renameRejected(-1);
-        if (shelf.directory.isInUse(manifest.name())) {
-            throw new SnapshotException("there is something named " + manifest.name() + " in " + context.dir() + " already: move it away");
+        try {
+            if (shelf.directory.isInUse(manifest.name())) {
+                throw new SnapshotException("there is something named " + manifest.name() + " in " + context.dir() + " already: move it away");
+            }
+        } catch (final StorageException e) {
+            throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
         }
         shelf.spares.makeRoom(manifest.lengthBytes() + context.spaceReserveBytes());
         shelf.spares.release();

@@ -306,10 +306,10 @@ public final class SnapshotUpkeep {
             }
             shelf.onRemovalFailed(error);
         }
-        if (shelf.directory.contains(name + SnapshotNames.DELETING)) {
+        if (shelf.directory.mayContain(name + SnapshotNames.DELETING)) {
             shelf.leftovers.suspect();
         }
-        if (!shelf.directory.contains(name)) {
+        if (error == null || !shelf.directory.mayContain(name)) {
             shelf.damaged.remove(name);
             shelf.removed(name);
         }

@@ -6,16 +6,21 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageIo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 
 import static io.cairn.snapshot.StoreFixture.DIR;
 import static io.cairn.snapshot.StoreFixture.context;
@@ -23,10 +28,13 @@ import static io.cairn.snapshot.StoreFixture.settle;
 import static io.cairn.snapshot.StoreFixture.take;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Only wrong bytes and lasting read errors cost a snapshot its place. */
 final class PassingErrorTest {
+    private static final String EIO = "Input/output error";
+
     private final SimulatedStorageIo io = new SimulatedStorageIo(1);
     private final SplittableRandom random = new SplittableRandom(1);
     private final TestState state = new TestState();
@@ -122,6 +130,58 @@ final class PassingErrorTest {
         assertEquals("pages.dat", store.verify(newest).get(0).file());
         assertTrue(io.exists(DIR.resolve(newest.name() + SnapshotNames.DAMAGED)));
         assertEquals(1, store.damage().damagedCount());
+    }
+
+    /** The disk, except that some calls fail as those of the real system do. */
+    private StorageIo failing(final BiPredicate<String, Path> fails, final String systemText) {
+        return (StorageIo)Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {StorageIo.class}, (proxy, method, arguments) -> {
+            if (arguments != null && arguments[0] instanceof Path path && fails.test(method.getName(), path)) {
+                throw new StorageException(StorageException.Kind.IO, path, systemText, new FileSystemException(path.toString(), null, systemText));
+            }
+            try {
+                return method.invoke(io, arguments);
+            } catch (final InvocationTargetException thrown) {
+                throw thrown.getCause();
+            }
+        });
+    }
+
+    @Test
+    void shouldFallBackOnlyWhenAMediaErrorKeepsOneSnapshotFromBeingOpened() {
+        snapshot(1, false);
+        final Path newest = DIR.resolve(snapshot(2, false).name());
+        final BiPredicate<String, Path> opensNewest = (method, path) -> method.equals("open") && path.startsWith(newest);
+        for (final StorageIo passing : List.of(failing(opensNewest, "Too many open files"), failing((method, path) -> method.equals("open"), EIO))) {
+            assertThrows(StorageException.class, () -> new SnapshotStore(context(io).storageIo(passing).conclude()));
+        }
+        try (SnapshotStore other = new SnapshotStore(context(io).storageIo(failing(opensNewest, EIO)).conclude())) {
+            final RestoreReport report = other.restoreNewest(TestState::newArena);
+            report.loaded().orElseThrow().tables().arena().close();
+            assertEquals(List.of(newest.getFileName().toString()), report.skipped());
+        }
+    }
+
+    @Test
+    void shouldGoOnWhenLookupsFailDuringARemoval() {
+        for (int index = 1; index <= 3; index++) {
+            snapshot(index, false);
+        }
+        final boolean[] isFailing = {false};
+        try (SnapshotStore other = new SnapshotStore(context(io).storageIo(failing((method, path) -> isFailing[0], EIO)).conclude())) {
+            isFailing[0] = true;
+            settle(other);
+            assertEquals(1, other.damage().failedRemovalCount());
+        }
+    }
+
+    @Test
+    void shouldNotBlameARemovedSnapshotForAFailedRead() {
+        final SnapshotManifest removed = snapshot(1, false);
+        snapshot(2, false);
+        snapshot(3, false);
+        settle(store);
+        assertFalse(io.exists(pages(removed)));
+        assertFalse(store.damage().isConfirmed(new SnapshotFinding(removed.name(), "pages.dat", 4096, 1, EIO)));
     }
 
     @Test

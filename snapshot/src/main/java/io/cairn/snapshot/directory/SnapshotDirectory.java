@@ -28,6 +28,15 @@ public final class SnapshotDirectory {
         return io.exists(dir.resolve(name));
     }
 
+    /** As {@link #contains}, but true if the lookup fails. */
+    public boolean mayContain(final String name) {
+        try {
+            return contains(name);
+        } catch (final StorageException unknown) {
+            return true;
+        }
+    }
+
     /** Removes what is not read as a snapshot anyway; returns what went wrong, or null. Crash: less of it is left. */
     public String removeOrphan(final String name) {
         try {

@@ -40,29 +40,37 @@ public final class FileBytes {
     }
 
     /**
-     * Decides whether a failure shows that a snapshot is damaged: a file is missing or too short, or cannot be read while another one can.
+     * Decides whether a failure shows that a snapshot is damaged: a file is missing or too short, or cannot be opened or read while another one can.
      *
      * @param dir of the snapshot.
      * @return the message for a finding.
      * @throws StorageException if the failure may pass.
      */
     public static String requireDamage(final StorageIo io, final Path dir, final StorageException failure) {
-        if (failure.kind() != StorageException.Kind.NOT_FOUND && failure.kind() != StorageException.Kind.DAMAGED) {
+        final boolean isUnopenable = failure.kind() == StorageException.Kind.IO && ReadRetry.isLastingAtOpen(io, failure);
+        if (!isUnopenable && failure.kind() != StorageException.Kind.NOT_FOUND && failure.kind() != StorageException.Kind.DAMAGED) {
             throw failure;
         }
-        if (failure.getCause() instanceof StorageException readError && Stream.of(SnapshotLayout.MANIFEST_NAME, PageIndex.FILE_NAME,
-            PageFile.FILE_NAME).map(dir::resolve).noneMatch(other -> !other.equals(failure.path()) && isReadable(io, other))) {
-            throw readError;
+        final StorageException mediaError = isUnopenable ? failure : failure.getCause() instanceof StorageException cause ? cause : null;
+        if (mediaError != null && !isDeviceUsable(io, dir, failure.path())) {
+            throw mediaError;
         }
         return failure.getMessage();
+    }
+
+    /** Whether another file of this snapshot, or the manifest of another snapshot, can be read. */
+    private static boolean isDeviceUsable(final StorageIo io, final Path dir, final Path failed) {
+        return Stream.of(SnapshotLayout.MANIFEST_NAME, PageIndex.FILE_NAME, PageFile.FILE_NAME).map(dir::resolve)
+            .anyMatch(file -> !file.equals(failed) && isReadable(io, file)) ||
+            io.list(dir.getParent()).stream().map(dir::resolveSibling).filter(other -> !other.equals(dir))
+                .anyMatch(other -> isReadable(io, other.resolve(SnapshotLayout.MANIFEST_NAME)));
     }
 
     private static boolean isReadable(final StorageIo io, final Path path) {
         try (StorageFile file = io.open(path, OpenMode.READ)) {
             return ReadRetry.isReadable(file, 0);
         } catch (final StorageException e) {
-            // The device works if it can tell that a file is missing.
-            return e.kind() == StorageException.Kind.NOT_FOUND;
+            return false;
         }
     }
 

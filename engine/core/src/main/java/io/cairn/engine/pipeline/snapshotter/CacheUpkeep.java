@@ -197,7 +197,7 @@ final class CacheUpkeep {
         if (isDamage) {
             statistics.onDamage(new IllegalStateException("snapshot damaged: " + finding + "; it was set aside" + outcome));
         } else {
-            statistics.onError(new EngineException("a read has failed: " + finding + "; the snapshot is intact" + outcome));
+            statistics.onError(new EngineException("a read has failed: " + finding + "; nothing was set aside" + outcome));
         }
         applier.rebuild().offer(restored, isContinued);
         applier.wakeup().signal();

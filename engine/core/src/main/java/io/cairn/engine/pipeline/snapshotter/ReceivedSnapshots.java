@@ -19,6 +19,7 @@ import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.concurrent.EpochClock;
 
@@ -214,7 +215,12 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         installs.done();
         isInstallingIncrement = false;
         isInstalling = false;
-        storage.installationDone();
+        try {
+            storage.installationDone();
+        } catch (final StorageException ex) {
+            // An intent changes nothing while the log holds the newest snapshot, and the next start removes it.
+            statistics.onError(ex);
+        }
         owner.onInstalled();
         return 1;
     }
