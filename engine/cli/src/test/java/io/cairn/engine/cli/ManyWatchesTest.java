@@ -83,7 +83,7 @@ final class ManyWatchesTest {
             final long catchUpMs = (System.nanoTime() - killedNs) / 1_000_000 - failoverMs;
             System.out.printf(Locale.ROOT,
                 "%d watches: %d connections with the writer's, %d KiB of client heap; first event on all after %d ms, after a kill %d ms; " +
-                    "slow ones caught up in %d ms; put to event p50 %d us, p99 %d us%n",
+                    "slow ones caught up in %d ms; from acknowledgement to event p50 %d us, p99 %d us%n",
                 WATCHES, connections, heapBytes >> 10, firstRoundMs, failoverMs, catchUpMs,
                 latenciesNs[latenciesNs.length / 2] / 1_000, latenciesNs[latenciesNs.length * 99 / 100] / 1_000);
         }
@@ -118,8 +118,8 @@ final class ManyWatchesTest {
 
     private long[] writeOneAtATime(final KeyValueStore store, final int round) {
         return IntStream.range(SLOW, WATCHES).mapToLong(watch -> {
-            final long startNs = System.nanoTime();
             store.put(key(watch), value(round, watch));
+            final long startNs = System.nanoTime();
             await(watch, watch + 1, round + 1);
             return System.nanoTime() - startNs;
         }).sorted().toArray();

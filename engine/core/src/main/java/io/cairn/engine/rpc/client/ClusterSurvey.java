@@ -22,6 +22,8 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     /** How long to wait for an endpoint that a member has listed as one of its own. Any other is awaited until its connection fails. */
     private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long CONFLICT_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
+    /** If the other cluster is not met again for this long, it is no longer given as the cause of a failure. */
+    private static final long CONFLICT_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /**
      * @param isAdmitted  whether any member has accepted this client.
@@ -85,6 +87,9 @@ public final class ClusterSurvey implements MemberConnection.Listener {
 
     int doWork(final long nowNs) {
         if (!isRunning && waiting.isEmpty() && !isDue(nowNs)) {
+            if (conflict != null && nowNs - endedNs > CONFLICT_KEPT_NS) {
+                conflict = null;
+            }
             return 0;
         }
         int work = isRunning ? 0 : begin(nowNs);
