@@ -8,6 +8,11 @@ package io.cairn.engine.raft;
  * be wrong: it asked with a log up to entry 9, of which 8 and 9 were not held yet, comes back with one up to 7, and the votes given to the longer log
  * would make it leader without 8 and 9. Nobody stands while a promise is on its way to the disk, so that term can only be the one after the stored
  * one. Who stands in the term that it was started with leaves that one out, and asks for votes in the next only once its own is stored.
+ *
+ * <p>A member that is known to have lost entries (a new incarnation, or a lost end) has no vote. If an election needs every voter
+ * ({@link Quorum#isElected}), it abstains in favour of a log that is at least as long as its own. If its own is the longest, it is <i>drafted</i>: it
+ * campaigns, replicates its log, and transfers leadership ({@link SickMember}). That is safe, as for a removed member, because the others alone form
+ * its quorum. It always begins with PreVote, which a majority grants only for a term that its former incarnation cannot have won.
  */
 final class Elections {
     private static final int HELD_BACK = 4;
@@ -26,6 +31,7 @@ final class Elections {
     private long unsure;
     private long abstained;
     private boolean preVoting;
+    private boolean isDrafted;
 
     Elections(final RaftState state, final Outbox outbox) {
         this.state = state;
@@ -69,11 +75,13 @@ final class Elections {
 
     /** With an outdated configuration, the votes of removed members could elect a second leader. */
     boolean mayStand() {
-        return !state.promisePending && !state.isLeader() && state.knowsItsPromises() && state.isElectable() && state.log.isConfigurationKnown() &&
-            !state.isRetiring();
+        return !state.promisePending && !state.isLeader() && (state.knowsItsPromises() || isDrafted) && state.isElectable() &&
+            state.log.isConfigurationKnown() && !state.isRetiring();
     }
 
     void onLeaderHeard() {
+        isDrafted = false;
+        state.needsAllVoters = false;
         leaderHeardNs = state.nowNs;
         restartTimer();
     }
@@ -91,7 +99,8 @@ final class Elections {
     /** The timer is over: ask whether the others would vote. A member that decides alone need not ask, and one without PreVote does not. */
     void standIfWelcome() {
         restartTimer();
-        if (isAlone() || !state.settings.isPreVote()) {
+        state.needsAllVoters = state.role == Role.CANDIDATE && Quorum.isWon(state.membership, granted);
+        if (state.knowsItsPromises() && (isAlone() || !state.settings.isPreVote())) {
             stand(false);
             return;
         }
@@ -100,7 +109,7 @@ final class Elections {
         state.leaderId = RaftState.NONE;
         preVoting = true;
         clearVotes();
-        count(state.selfId, state.isUnverified);
+        countSelf();
         for (long rest = voters(); rest != 0; rest &= rest - 1) {
             outbox.preVote(Long.numberOfTrailingZeros(rest), nextTerm());
         }
@@ -118,6 +127,7 @@ final class Elections {
         votedNs = state.nowNs;
         preVoting = false;
         forced = handedOver;
+        isDrafted = false;
         clearVotes();
         if (!isAskingLater) {
             ask();
@@ -146,6 +156,26 @@ final class Elections {
         granted = 0;
         unsure = 0;
         abstained = 0;
+    }
+
+    private boolean countSelf() {
+        if (state.knowsItsPromises()) {
+            return count(state.selfId, state.isUnverified);
+        }
+        abstained |= 1L << state.selfId;
+        return false;
+    }
+
+    /** @return the term of a request in which this member abstains, else 0. */
+    private long abstention(final Message request) {
+        if (isCountedOnBy(request)) {
+            return 0;
+        }
+        if (state.isUpToDate(request.logIndex, request.logTerm)) {
+            return request.term;
+        }
+        isDrafted |= request.needsAllVoters;
+        return 0;
     }
 
     /** @return true if the election is won. */
@@ -178,7 +208,7 @@ final class Elections {
 
     /** One's own vote is stored, and counts. @return true when it decides. */
     boolean onOwnVoteStored() {
-        if (count(state.selfId, state.isUnverified)) {
+        if (countSelf()) {
             return true;
         }
         if (isAskingLater) {
@@ -202,7 +232,7 @@ final class Elections {
         }
         final boolean grants =
             message.term > state.term && isCountedOnBy(message) && state.isUpToDate(message.logIndex, message.logTerm);
-        outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants, isCountedOnBy(message) ? 0 : message.term);
+        outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants, abstention(message));
     }
 
     /** @return true when the election is to be begun in earnest. */
@@ -229,7 +259,7 @@ final class Elections {
             state.promisePending = true;
             restartTimer();
         }
-        outbox.voteResponse(message.from, grants, isCountedOnBy(message) ? 0 : message.term);
+        outbox.voteResponse(message.from, grants, abstention(message));
     }
 
     /** @return true when the election is won. */

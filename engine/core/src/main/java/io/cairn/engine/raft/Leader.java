@@ -368,7 +368,7 @@ final class Leader {
         long fit = 0;
         for (long rest = heardPeers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            fit |= !peers[id].isUnfit && (peers[id].caughtUp || match[id] >= state.commitIndex) ? 1L << id : 0;
+            fit |= !peers[id].isUnfit && peers[id].keepsUp(state.commitIndex) ? 1L << id : 0;
         }
         return longestLog(fit);
     }

@@ -6,8 +6,8 @@ package io.cairn.engine.raft;
  *
  * <pre>
  *   type             logIndex, logTerm            other fields
- *   PRE_VOTE         candidate's last entry       voterIncarnation
- *   VOTE             candidate's last entry       voterIncarnation, isTransfer
+ *   PRE_VOTE         candidate's last entry       voterIncarnation, needsAllVoters
+ *   VOTE             candidate's last entry       voterIncarnation, needsAllVoters, isTransfer
  *   *VOTE_RESPONSE   -, term asked for            isGranted, isUnsure
  *   APPEND           entry before the first       commitIndex, readRound, isRepairingLeader
  *   APPEND_RESPONSE  highest entry held           readRound, isUnfit
@@ -96,10 +96,12 @@ public final class Message {
     public boolean isRepairingLeader;
     /** The records are proved to be the wanted entries. */
     public boolean isVerified;
-    /** The voter may lack entries that it acknowledged. Without {@link #isGranted}, it abstains whoever asks. */
+    /** The voter may lack entries that it acknowledged. Without {@link #isGranted} it abstains: it cannot vote, and its log is no longer. */
     public boolean isUnsure;
     /** The sender should not be given leadership. */
     public boolean isUnfit;
+    /** The candidate had a majority in its last round, and failed only because not every voter took part. */
+    public boolean needsAllVoters;
 
     /** Forget everything. */
     Message blank() {
@@ -158,6 +160,7 @@ public final class Message {
         anchorIndex = other.anchorIndex;
         anchorChain = other.anchorChain;
         nonce = other.nonce;
+        needsAllVoters = other.needsAllVoters;
         fromWire(other.wireContext(), other.wireFlag());
         return this;
     }

@@ -180,6 +180,7 @@ final class Outbox {
 
     private void stand(final Message out) {
         out.voterIncarnation = state.membership.incarnation(out.to);
+        out.needsAllVoters = state.needsAllVoters;
         out.logIndex = state.lastIndex;
         out.logTerm = state.lastTerm;
     }

@@ -194,6 +194,11 @@ public final class PeerProgress {
         return match;
     }
 
+    /** @return true if it would not hold up commits. */
+    public boolean keepsUp(final long commitIndex) {
+        return state == REPLICATE && (caughtUp || match >= commitIndex);
+    }
+
     /** @return true if it is sick, has just recovered or is shutting down. */
     public boolean isUnfit() {
         return isUnfit;

@@ -36,7 +36,7 @@ final class Quorum {
      *
      * @param granted   mask of the members that gave their vote.
      * @param unsure    those of them whose log is unverified.
-     * @param abstained mask of the members that have answered, but vote for nobody because they are known to have lost entries.
+     * @param abstained mask of the members that have no vote because they are known to have lost entries, and whose log is no longer.
      */
     static boolean isElected(final Membership membership, final long granted, final long unsure, final long abstained) {
         return isElectedBy(membership.voters(), granted, unsure, abstained) &&

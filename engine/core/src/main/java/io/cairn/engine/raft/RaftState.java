@@ -31,6 +31,8 @@ final class RaftState {
     long endLostTerm;
     /** The log may lack entries that were acknowledged before an unclean stop; see {@link LogVerification}. */
     boolean isUnverified;
+    /** See {@link Message#needsAllVoters}. */
+    boolean needsAllVoters;
     /** This member is sick or was so recently; see {@link SickMember}. */
     boolean isRecentlySick;
 

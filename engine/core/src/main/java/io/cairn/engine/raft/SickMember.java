@@ -29,7 +29,9 @@ final class SickMember {
         this.leader = leader;
     }
 
-    void onHealth(final Health now) {
+    void onHealth(final Health observed) {
+        // A drafted leader (see Elections) must follow another one to get its vote back.
+        final Health now = observed == Health.GOOD && state.isLeader() && !state.knowsItsPromises() ? Health.DEGRADED : observed;
         if (now == Health.GOOD) {
             state.isRecentlySick &= state.nowNs - lastSickNs < PROBATION * state.settings.electionTimeoutMaxNs();
             doublings = state.isRecentlySick ? doublings : 0;

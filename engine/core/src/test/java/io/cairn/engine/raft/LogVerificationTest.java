@@ -1,9 +1,12 @@
 package io.cairn.engine.raft;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -108,5 +111,29 @@ final class LogVerificationTest {
         first.incarnation = 7;
         first.core.mayVote(false);
         assertTrue(cluster.elect().core.commitIndex() > committed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,true", "true,false", "false,true", "false,false"})
+    void shouldKeepEntriesThatOnlyAMemberWithoutAVoteStillHas(final boolean isEndLost, final boolean isPreVote) {
+        final Cluster three = Cluster.of(3, settings -> settings.preVote(isPreVote));
+        final Member keeper = three.elect(0);
+        three.member(1).crashLosing(0);
+        for (int i = 1; i <= 5; i++) {
+            keeper.propose(i);
+        }
+        three.run(50);
+        final long committed = keeper.core.commitIndex();
+        three.member(2).crashLosing(5);
+        keeper.crashLosing(0);
+        keeper.endLost = isEndLost;
+        keeper.incarnation = isEndLost ? 0 : 7;
+        three.members.forEach(member -> member.restart(three.nowNs));
+        keeper.core.mayVote(isEndLost);
+
+        assertEquals(keeper, three.elect());
+        three.run(500);
+        assertNotEquals(keeper, three.leader());
+        assertTrue(three.leader().core.commitIndex() > committed);
     }
 }

@@ -327,7 +327,7 @@ final class MembershipController {
         for (long rest = membership.members() & ~working; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             final PeerProgress peer = core.peer(id);
-            final boolean isUsable = !membership.isVoter(id) || peer.state() == PeerProgress.REPLICATE && !peer.isUnfit();
+            final boolean isUsable = !membership.isVoter(id) || peer.keepsUp(core.commitIndex()) && !peer.isUnfit();
             working |= core.isHeard(id) && isUsable && (peer.state() != PeerProgress.PROBE || peer.match() > 0) ? 1L << id : 0;
         }
         for (final PendingChange.Edit edit : change.edits()) {
