@@ -42,6 +42,15 @@ public final class PeerTable {
         return incarnations[id];
     }
 
+    /** @return those of the members that have never introduced themselves. */
+    public long unheard(final long members) {
+        long unheard = 0;
+        for (long rest = members; rest != 0; rest &= rest - 1) {
+            unheard |= incarnations[Long.numberOfTrailingZeros(rest)] == 0 ? Long.lowestOneBit(rest) : 0;
+        }
+        return unheard;
+    }
+
     /** @return cluster it says it belongs to; 0 for none. */
     public long clusterId(final int id) {
         return clusterIds[id];

@@ -122,7 +122,8 @@ final class MemberNotice {
             return "the data directory is empty: waiting for the leader to add this member (run 'cairn cluster add' if it is new)";
         }
         if (bootstrap.standing() == Hello.FOUNDING && bootstrap.unheard() == 0) {
-            return "the data directory is empty: listening for a cluster that lists this member before bootstrapping a new one";
+            return "the data directory is empty: listening for a cluster that lists this member before bootstrapping a new one (2 s, or " +
+                "35 s under a host name)";
         }
         return bootstrap.standing() == Hello.FOUNDING ?
             "waiting for members " + names(bootstrap.unheard()) + " to bootstrap the cluster" :

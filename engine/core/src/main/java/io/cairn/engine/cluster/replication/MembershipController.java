@@ -3,6 +3,7 @@ package io.cairn.engine.cluster.replication;
 import io.cairn.engine.cluster.membership.Bootstrap;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.cluster.membership.Hello;
+import io.cairn.engine.cluster.membership.ListeningPeriod;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.cluster.membership.PeerTable;
 import io.cairn.engine.cluster.membership.Readmission;
@@ -34,8 +35,6 @@ final class MembershipController {
 
     /** How long a new member is looked for where it is said to be. */
     private static final long MEETING_NS = TimeUnit.SECONDS.toNanos(3);
-    /** Intervals of searching, two seconds in all, in which a member that would found a cluster alone listens for an existing one. */
-    private static final int LISTENING_INTERVALS = 40;
 
     private final RaftCore core;
     private final Configurations configurations;
@@ -49,6 +48,7 @@ final class MembershipController {
     private final PeerMachines machines;
     private final Hello own = new Hello();
     private final MemberNotice notice;
+    private final ListeningPeriod listening;
     private final List<PendingChange> changes = new ArrayList<>();
     private final String[] places = new String[Membership.MEMBERS_MAX];
     private final Readmission.Heard heard = this::settledIncarnation;
@@ -57,8 +57,6 @@ final class MembershipController {
     /** The cluster that a blank directory listens to; others are not heard. */
     private long heardClusterId;
     private boolean isBelongingRequested;
-    /** Counted in intervals that this thread has run, so that a pause of the process does not use them up. */
-    private int listeningLeft;
     private long introducing;
     private long nextNs;
     private long nowNs;
@@ -82,7 +80,7 @@ final class MembershipController {
         bootstrap = member.settings.bootstrap();
         nowNs = member.startNs;
         final boolean isAlone = member.settings.initial().membership().members() == 1L << selfId;
-        listeningLeft = isAlone && core.lastIndex() == 0 ? LISTENING_INTERVALS : 0;
+        listening = new ListeningPeriod(isAlone && bootstrap != null && core.lastIndex() == 0, member.settings.endpoint());
         nextNs = nowNs;
         machines = new PeerMachines(member, positions);
         own.from = selfId;
@@ -111,7 +109,7 @@ final class MembershipController {
             nextNs = time + (bootstrap == null ? INTERVAL_NS : SEARCHING_INTERVAL_NS);
             introducing = transport.reachable();
             machines.describe(own.machine, nowNs);
-            listeningLeft = Math.max(0, listeningLeft - 1);
+            listening.onListened(transport.isListening() ? SEARCHING_INTERVAL_NS : 0);
             work += readmit();
             if (isClusterUnknown()) {
                 lookForCluster();
@@ -215,7 +213,7 @@ final class MembershipController {
         if (founded == null || configurations.belongsTo() != 0 && configurations.belongsTo() != founded.clusterId()) {
             return 0;
         }
-        if (listeningLeft > 0 || core.lastIndex() == 0 && isClaimed(founded)) {
+        if (!listening.isOver(peerTable.unheard(transport.reachable()) != 0) || core.lastIndex() == 0 && isClaimed(founded)) {
             return 0;
         }
         founding = founded;

@@ -166,7 +166,9 @@ public final class PeerAuthenticator {
             return 0;
         }
         final boolean isDeaf = keys.heard(member) == null || peer.isGarbled && nowNs - peer.heardNs > SILENCE_NS;
-        if (keys.own(member) != null && !peer.isDue && !isDeaf) {
+        // A member on an empty disk may not know this one. It learns where to answer only from a question.
+        final boolean isSilent = nowNs - peer.heardNs > SILENCE_NS;
+        if (keys.own(member) != null && !peer.isDue && !isDeaf && !isSilent) {
             return 0;
         }
         if (peer.asking == 0) {

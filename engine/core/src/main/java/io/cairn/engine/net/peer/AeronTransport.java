@@ -466,6 +466,11 @@ public final class AeronTransport implements Transport {
     }
 
     @Override
+    public boolean isListening() {
+        return aeron != null;
+    }
+
+    @Override
     public long reachable() {
         return linked;
     }

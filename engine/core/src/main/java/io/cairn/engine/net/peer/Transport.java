@@ -89,6 +89,11 @@ public interface Transport extends AutoCloseable {
      */
     void reach(ClusterConfiguration configuration);
 
+    /** @return false while nothing can arrive, for want of a media driver. */
+    default boolean isListening() {
+        return true;
+    }
+
     /** @return mask of the members that messages can be sent to. */
     long reachable();
 
