@@ -17,6 +17,7 @@ import io.cairn.fsm.Reply;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
 import org.agrona.DirectBuffer;
+import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -121,6 +122,23 @@ final class SharedWatchesTest {
             case 2 -> store.write(new WriteBatch().put(table.id(), key, key).put(0, bytes(Integer.toString(random.nextInt(200))), key));
             case 3 -> table.deleteRange(key, bytes(new String(key, UTF_8) + "5"));
             default -> table.put(key, new byte[random.nextInt(2_000)]);
+        }
+    }
+
+    @Test
+    void shouldServeAWatchThatWasSubscribedBeforeTheClusterWasFounded() {
+        members.launch(dir, false, 2);
+        members.close();
+        IoUtil.delete(members.directory(0).toFile(), false);
+        IoUtil.delete(members.directory(1).toFile(), false);
+        members.launch(0);
+        try (CairnClient client = CairnClient.connect(new CairnClientContext().cluster(members.endpoint(0)));
+            ChangeStream stream = client.subscribe(1)) {
+            assertEquals(0, stream.poll(IGNORE, 1, Duration.ofMillis(500)));
+            assertEquals(0, stream.historyId());
+            members.launch(1);
+            Members.await(() -> stream.poll(IGNORE, 1) > 0);
+            assertEquals(members.engine(members.leader()).historyId(), stream.historyId());
         }
     }
 

@@ -5,6 +5,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -85,7 +87,9 @@ final class OrderBookExampleTest {
     }
 
     private static void tool(final String name, final String... arguments) {
-        assertEquals(0, ToolProvider.findFirst(name).orElseThrow().run(System.out, System.err, arguments));
+        final StringWriter said = new StringWriter();
+        final PrintWriter out = new PrintWriter(said);
+        assertEquals(0, ToolProvider.findFirst(name).orElseThrow().run(out, out, arguments), said::toString);
     }
 
     private static int freePorts() {

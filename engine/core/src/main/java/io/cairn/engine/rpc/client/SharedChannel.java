@@ -40,6 +40,7 @@ final class SharedChannel {
         void onLost(String reason, boolean isRejected, long nowNs);
     }
 
+    private final ClusterSurvey survey;
     private final String target;
     private final Purpose purpose;
     private final AdminChannel<DirectBuffer> channel;
@@ -51,6 +52,7 @@ final class SharedChannel {
     private long usedNs;
 
     SharedChannel(final RemoteAgent agent, final String target, final Purpose purpose) {
+        survey = agent.survey();
         this.target = target;
         this.purpose = purpose;
         channel = new AdminChannel<>(agent, target, ClientMessage.TO_ENGINE, body -> new UnsafeBuffer(AdminFrames.copy(body, body.capacity())));
@@ -99,11 +101,20 @@ final class SharedChannel {
             unsent = current.request(channel.connection(), nowNs);
             current = unsent == null ? null : current;
             work++;
+            if (current == null && isOutdated(channel.connection(), nowNs)) {
+                channel.leave(nowNs);
+                wasOpen = false;
+            }
         }
         if (unsent != null && channel.send(unsent)) {
             unsent = null;
         }
         return work;
+    }
+
+    /** Only a new connection shows that the member has joined a cluster since, or starts another survey if it belongs to another. */
+    private boolean isOutdated(final MemberConnection connection, final long nowNs) {
+        return connection.historyId() == 0 || !survey.admits(connection) && !survey.isPending(nowNs);
     }
 
     private Caller endTurn(final long nowNs) {
