@@ -12,6 +12,7 @@ import io.cairn.wal.WalException;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -117,10 +118,11 @@ final class SickMinority {
                 writtenNs = Math.max(endNs, timeline.nowNs());
             }
             pollWatch();
-            if (timeline.nowNs() - Math.min(writtenNs, watchedNs) > GAP_MAX_NS) {
-                if (members.stream().anyMatch(member -> member.isUp() && !hasHealthyMajority(membershipOf(member), sick))) {
-                    return false;
-                }
+            final long gapNs = timeline.nowNs() - Math.min(writtenNs, watchedNs);
+            if (gapNs > ANSWER_MAX_NS && !hasHealthyMajority(newestMembership(), sick)) {
+                return false;
+            }
+            if (gapNs > GAP_MAX_NS) {
                 throw new AssertionError("no progress with a healthy majority: " + (writtenNs <= watchedNs ? "writes stop after " + writeCount :
                     "the watch on member " + watchMember.id() + " stops at entry " + watchedIndex + " of " + writtenIndex) + "; sick members " +
                     Long.toBinaryString(sick) + " (mask); " + SimulatedMember.describe(members));
@@ -210,6 +212,12 @@ final class SickMinority {
 
     private boolean isSick(final int id) {
         return (sick & 1L << id) != 0;
+    }
+
+    private Membership newestMembership() {
+        return membershipOf(members.stream().filter(SimulatedMember::isUp).max(
+            Comparator.comparingLong((final SimulatedMember member) -> EngineAccess.log(member.engine()).lastTerm())
+                .thenComparingLong(member -> member.engine().appendedIndex())).orElseThrow());
     }
 
     private static Membership membershipOf(final SimulatedMember member) {

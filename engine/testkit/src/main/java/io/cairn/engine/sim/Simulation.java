@@ -120,6 +120,10 @@ final class Simulation implements FeatureScenario.Host {
             advance();
         }
         members.forEach(member -> cluster.loseForGood(member.id()));
+        if (cluster.mix.variant().isSingleNode()) {
+            // They run in the node's process.
+            clients.forEach(SimulatedClient::crash);
+        }
         cluster = new SimulatedCluster(shared, reduction.of(cluster.mix.afterRestore()), reduction);
         machine.onRestored(features.restore(image));
         clients.forEach(SimulatedClient::onRestored);
