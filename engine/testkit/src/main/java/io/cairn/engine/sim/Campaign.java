@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class Campaign {
     /** So many runs must meet every kind of fault and reach every path. */
-    private static final int COMPLETE_RUNS = 200;
+    private static final int COMPLETE_RUNS = 1_000;
 
     private final long last;
     private final long deadlineNs;
@@ -24,6 +24,7 @@ final class Campaign {
     private final TreeMap<Long, Long> traces = new TreeMap<>();
     private final long startNs = System.nanoTime();
     private boolean isTracing;
+    private boolean isUntilCovered;
     private Throwable broken;
     private long runs;
     private long operations;
@@ -49,6 +50,12 @@ final class Campaign {
     /** Keep the trace of each run. */
     Campaign tracing() {
         isTracing = true;
+        return this;
+    }
+
+    /** Go on after the last seed while something has not been reached, until that is a failure. */
+    Campaign untilCovered() {
+        isUntilCovered = true;
         return this;
     }
 
@@ -82,7 +89,7 @@ final class Campaign {
     private void work() {
         try {
             long seed = next.getAndIncrement();
-            while (seed <= last && System.nanoTime() - deadlineNs < 0 && !isFailed()) {
+            while ((seed <= last || needsMoreRuns()) && System.nanoTime() - deadlineNs < 0 && !isFailed()) {
                 final Simulation simulation = new Simulation(seed);
                 AssertionError failure = null;
                 try {
@@ -100,6 +107,10 @@ final class Campaign {
 
     private synchronized void broken(final Throwable ex) {
         broken = broken == null ? ex : broken;
+    }
+
+    private synchronized boolean needsMoreRuns() {
+        return isUntilCovered && runs < COMPLETE_RUNS && !coverage.missing().isEmpty();
     }
 
     private synchronized boolean isFailed() {

@@ -41,6 +41,7 @@ final class FinalChecks {
     boolean runUntilSettled() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
         restartNs = timeline.nowNs() + RECOVERY_NS;
+        backlog = Long.MAX_VALUE;
         final long[] goal = new long[clients.size()];
         for (int i = 0; i < goal.length; i++) {
             goal[i] = clients.get(i).acknowledgedCount() + 5;
@@ -70,6 +71,7 @@ final class FinalChecks {
 
     private void restart(final Predicate<PassingErrors> isChosen, final Coverage.Event event) {
         restartNs = Long.MAX_VALUE;
+        backlog = Long.MAX_VALUE;
         for (final SimulatedMember member : members) {
             if (member.isUp() && isChosen.test(member.errors())) {
                 cluster.restart(member);

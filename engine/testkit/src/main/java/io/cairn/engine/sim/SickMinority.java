@@ -23,7 +23,8 @@ import java.util.SplittableRandom;
 final class SickMinority {
     /** A member that has recovered lately is passed over as leader for twenty election timeouts. */
     private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
-    private static final long ANSWER_MAX_NS = 1_000 * Timeline.MS;
+    /** After a gap this long, the check looks whether the healthy members are still a majority. */
+    private static final long SUSPICIOUS_GAP_NS = 1_000 * Timeline.MS;
     private static final long FOREVER_NS = Long.MAX_VALUE / 4;
     /** The check ends after so many writes, which use up the prepared segments of a log, or with the first one after this time. */
     private static final int WRITES = 160;
@@ -44,7 +45,6 @@ final class SickMinority {
     private SimulatedMember writeMember;
     private StorageEngine writeEngine;
     private AsyncKeyValue writer;
-    private long heardNs;
     private int writeCount;
     private long writtenIndex;
     private long writtenNs;
@@ -119,7 +119,7 @@ final class SickMinority {
             }
             pollWatch();
             final long gapNs = timeline.nowNs() - Math.min(writtenNs, watchedNs);
-            if (gapNs > ANSWER_MAX_NS && !hasHealthyMajority(newestMembership(), sick)) {
+            if (gapNs > SUSPICIOUS_GAP_NS && !hasHealthyMajority(newestMembership(), sick)) {
                 return false;
             }
             if (gapNs > GAP_MAX_NS) {
@@ -131,8 +131,9 @@ final class SickMinority {
         return true;
     }
 
+    /** Without a timeout: repeated writes could pile up faster than a member with a tiny cache applies them. */
     private void write() {
-        if (writer != null && (writeMember.engine() != writeEngine || !writeEngine.isLeader() || timeline.nowNs() - heardNs > ANSWER_MAX_NS)) {
+        if (writer != null && (writeMember.engine() != writeEngine || !writeEngine.isLeader())) {
             closeWriter();
         }
         if (writer == null) {
@@ -142,7 +143,6 @@ final class SickMinority {
                 return;
             }
             writer = writeEngine.newClient();
-            heardNs = timeline.nowNs();
         }
         for (int left = WINDOW - writer.inFlight(); left > 0; left--) {
             final UnsafeBuffer key = new UnsafeBuffer(Rows.bytes("s" + random.nextInt(KEYS)));
@@ -153,7 +153,6 @@ final class SickMinority {
                 writeCount++;
                 writtenIndex = Math.max(writtenIndex, index);
                 writtenNs = timeline.nowNs();
-                heardNs = writtenNs;
             }
         }, WINDOW);
         cluster.onWork(writeMember.id());

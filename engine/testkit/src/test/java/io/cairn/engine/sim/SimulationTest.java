@@ -74,13 +74,14 @@ final class SimulationTest {
         final long first = Long.getLong("sim.first", FreshSeeds.first(Defects.findRoot()));
         final int runs = Integer.getInteger("sim.runs", RUNS);
         System.out.println("seeds " + first + ".." + (first + runs - 1));
-        final Campaign campaign = new Campaign(first, first + runs - 1, WORKERS, 0, 1).run(() -> { });
+        final Campaign campaign = new Campaign(first, first + runs - 1, WORKERS, 0, 1);
+        (runs < RUNS ? campaign : campaign.untilCovered()).run(() -> { });
         System.out.println(campaign);
         System.out.println(campaign.coverage());
         for (final Map.Entry<Long, AssertionError> failure : campaign.failures().entrySet()) {
             throw failure.getValue();
         }
-        assertEquals(runs, campaign.runs());
+        assertTrue(campaign.runs() >= runs);
         assertEquals(List.of(), campaign.unreached(), "what never happened was not tested");
     }
 
