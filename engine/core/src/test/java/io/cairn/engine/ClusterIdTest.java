@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import org.agrona.CloseHelper;
@@ -77,6 +78,25 @@ final class ClusterIdTest {
                 }
             });
             assertArrayEquals(KEY, valueAt(own));
+        }
+    }
+
+    @Test
+    void shouldServeAClientThatOnlyWatchesOnceTheOtherClusterIsStopped() {
+        final ChangeStream.Handler ignore = (index, term, timestampMs, command, offset, length) -> { };
+        try (CairnClient client = CairnClient.unconnected(both()); ChangeStream refused = client.subscribe(1)) {
+            assertNamesBoth(() -> Members.await(() -> refused.poll(ignore, 1) != 0));
+            other.stop(0);
+            Members.await(() -> {
+                try (ChangeStream stream = client.subscribe(1)) {
+                    Members.await(() -> stream.poll(ignore, 1) > 0);
+                    assertEquals(own.engine(0).historyId(), stream.historyId());
+                    return true;
+                } catch (final EngineException ex) {
+                    // The conflict holds until the next survey.
+                    return false;
+                }
+            });
         }
     }
 
