@@ -165,6 +165,36 @@ final class SharedWatchesTest {
     }
 
     @Test
+    void shouldTryAMemberAgainThatWasLostWhileAWatchWasPaused() {
+        final AtomicInteger launched = new AtomicInteger();
+        members.engine(engine -> {
+            engine.set("wal.segment.size", "1m").set("wal.record.max", "64k");
+            if (launched.getAndIncrement() % 3 != 0) {
+                engine.set("log.trailing.entries", "0").set("log.trailing.bytes", "0");
+            }
+        }).launch(dir, false, 3);
+        try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+            Members.await(() -> {
+                IntStream.range(0, 40).forEach(key -> store.put(bytes("key" + key), new byte[50_000]));
+                members.awaitEqualStates();
+                members.engine(1).takeSnapshot().join();
+                members.engine(2).takeSnapshot().join();
+                return members.status(1).firstIndex() > 1 && members.status(2).firstIndex() > 1;
+            });
+            final long index = store.put(bytes("before"), bytes("1"));
+            final Watch paused = Watch.of(client.subscribe(1), KeyValueChanges.ALL_TABLES, "", false);
+            final Watch active = Watch.of(client.subscribe(index), KeyValueChanges.ALL_TABLES, "", false);
+            Members.await(() -> active.hasPassed(index));
+            members.stop(0);
+            final long later = store.put(bytes("after"), bytes("1"));
+            Members.await(() -> active.hasPassed(later));
+            members.launch(0);
+            members.awaitEqualStates();
+            Members.await(() -> paused.hasPassed(later));
+        }
+    }
+
+    @Test
     void shouldMoveAwayFromAFollowerThatHasStoppedApplying() {
         final AtomicInteger stuck = new AtomicInteger(-1);
         final AtomicInteger launched = new AtomicInteger();

@@ -42,7 +42,7 @@ final class ChangeFeed {
     private final Queue<WatchedEntry> ready = new ConcurrentLinkedQueue<>();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong historyId = new AtomicLong();
-    /** The members that could not serve it since one last did. */
+    /** The members that could not serve it since one last did, or since the first refusal. */
     private final Set<String> skipped = new HashSet<>();
     /** Their most definite reason; null if none was definite. */
     private ChangesReply refusal;
@@ -217,6 +217,10 @@ final class ChangeFeed {
      * @return whether all members have been tried.
      */
     boolean skip(final String failed, final ChangesReply why, final List<String> targets, final long timeoutNs, final long nowNs) {
+        if (refusal == null && why != null && why.code() != ChangesReply.LAGGING) {
+            // Members that were down before the first refusal may be back.
+            skipped.clear();
+        }
         skipped.add(failed);
         final boolean isAll = skipped.containsAll(targets);
         if (why != null && why.code() == ChangesReply.LAGGING) {

@@ -113,8 +113,10 @@ final class Watches {
     void skip(final ChangeFeed feed, final ChangesReply why, final long nowNs) {
         final List<String> targets = agent.targets();
         final String failed = feed.member.target();
-        final boolean isAll = feed.skip(failed, why, targets, timeoutNs, nowNs);
-        move(feed, targets.get((targets.indexOf(failed) + 1) % targets.size()), nowNs + (isAll ? ROUND_PAUSE_NS : PAUSE_NS));
+        // A paused watch has not asked this member, which may be back by the time that it does.
+        final boolean isUntried = why == null && !(feed.isStarted() && feed.hasRoom());
+        final boolean isLongPause = isUntried || feed.skip(failed, why, targets, timeoutNs, nowNs);
+        move(feed, targets.get((targets.indexOf(failed) + 1) % targets.size()), nowNs + (isLongPause ? ROUND_PAUSE_NS : PAUSE_NS));
     }
 
     /** Tries the same member again after a pause. */
