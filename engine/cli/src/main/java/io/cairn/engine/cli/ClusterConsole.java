@@ -177,10 +177,11 @@ final class ClusterConsole implements AutoCloseable {
         return answer instanceof AdminReply reply ? reply.status().configuration().clusterId() : 0;
     }
 
+    /** The cluster that is shown is only the one with the most answers. The other may have the only copy of the data. */
     private static void excludeOtherClusters(final Map<String, Object> answers, final long clusterId) {
         answers.replaceAll((endpoint, answer) -> clusterId == 0 || clusterIdOf(answer) == 0 || clusterIdOf(answer) == clusterId ? answer :
-            endpoint + " belongs to another cluster, " + Long.toHexString(clusterIdOf(answer)) + ": stop it, and start it with an empty directory " +
-                "and without --bootstrap");
+            endpoint + " belongs to cluster " + Long.toHexString(clusterIdOf(answer)) + ", not to " + Long.toHexString(clusterId) +
+                ": check the endpoints and data directories, and keep all data until you know which cluster is current");
     }
 
     /** Where the newest configuration says that members are. */

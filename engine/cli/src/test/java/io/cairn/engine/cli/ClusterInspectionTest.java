@@ -83,6 +83,9 @@ final class ClusterInspectionTest {
                 assertEquals(1, run.code, command);
                 assertTrue(run.err.startsWith("cairn: the endpoints belong to different clusters"), run.err);
             }
+            final String status = CliRun.of("cluster", "status", "--cluster", members.endpoint(0) + "," + other.endpoint(0), "--timeout", "20s").out;
+            assertTrue(status.contains(other.endpoint(0) + " belongs to cluster " + Long.toHexString(other.engine(0).historyId())), status);
+            assertTrue(status.contains("keep all data") && !status.contains("empty directory"), status);
         }
     }
 }
