@@ -284,7 +284,7 @@ public final class Torture {
     }
 
     private static String status(final String endpoints) throws IOException {
-        final Process process = MemberProcess.tool(List.of("cluster", "status", "--cluster", endpoints, "--json"));
+        final Process process = MemberProcess.tool(List.of("cluster", "status", "--cluster", endpoints, "--digest", "--json"));
         final String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
             if (!process.waitFor(STATUS_S, TimeUnit.SECONDS)) {
