@@ -188,7 +188,8 @@ final class Elections {
     /** @return true if the abstention completes the current round, of PreVote or of votes. */
     boolean onAbstention(final Message message) {
         final boolean isPreVote = message.type == Message.PRE_VOTE_RESPONSE;
-        if (state.role != Role.CANDIDATE || isPreVote != preVoting || message.logTerm != (preVoting ? nextTerm() : state.term)) {
+        final long askedTerm = message.isGranted ? message.term : message.logTerm;
+        if (state.role != Role.CANDIDATE || isPreVote != preVoting || askedTerm != (preVoting ? nextTerm() : state.term)) {
             return false;
         }
         abstained |= 1L << message.from;

@@ -50,7 +50,7 @@ final class Inbox {
         if (follower.isBusy()) {
             return Outcome.BUSY;
         }
-        if (message.isUnsure && !message.isGranted && (message.term <= state.term || isOfAnotherIncarnation(message))) {
+        if (isAbstention(message)) {
             return onAbstention(message);
         }
         if (isOfAnotherIncarnation(message)) {
@@ -234,7 +234,16 @@ final class Inbox {
         return Outcome.DONE;
     }
 
+    /** The vote of another incarnation does not count, but it shows that the voter's log is no longer. */
+    private boolean isAbstention(final Message message) {
+        if (isOfAnotherIncarnation(message)) {
+            return message.isGranted || message.isUnsure;
+        }
+        return message.isUnsure && !message.isGranted && message.term <= state.term;
+    }
+
     private int onAbstention(final Message message) {
+        refusedCount += message.isGranted ? 1 : 0;
         if (!elections.onAbstention(message)) {
             return Outcome.IGNORED;
         }

@@ -52,7 +52,7 @@ final class SickMember {
             return;
         }
         final int successor = leader.fitSuccessor();
-        final long ownVote = health == Health.STALLED ? 0 : 1L << state.selfId;
+        final long ownVote = health == Health.STALLED || !state.knowsItsPromises() ? 0 : 1L << state.selfId;
         if (successor != RaftState.NONE && Quorum.isWon(state.membership, leader.heardPeers() | ownVote)) {
             transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << doublings);
             doublings = Math.min(DOUBLINGS_MAX, doublings + 1);

@@ -136,4 +136,14 @@ final class LogVerificationTest {
         assertNotEquals(keeper, three.leader());
         assertTrue(three.leader().core.commitIndex() > committed);
     }
+
+    @Test
+    void shouldTakeTheVoteOfAnIncarnationThatItDoesNotKnowAsAnAbstention() {
+        commit(5);
+        cluster.members.forEach(member -> member.crashLosing(0));
+        cluster.members.forEach(member -> member.restart(cluster.nowNs));
+        first.incarnation = 7;
+        first.core.retire();
+        assertNotEquals(first, cluster.elect());
+    }
 }

@@ -85,4 +85,19 @@ final class SickMemberTest {
         first.restart(cluster.nowNs);
         assertEquals(1, cluster.elect().id);
     }
+
+    @Test
+    void shouldLeadOnWithoutAVoteOfItsOwnUntilTheOthersCanElectASuccessor() {
+        final Cluster cluster = Cluster.of(3);
+        final Member drafted = cluster.elect(0);
+        cluster.member(2).crash(0);
+        cluster.run(150);
+        drafted.core.mayVote(false);
+        cluster.run(1_000);
+        assertTrue(drafted.core.acceptsCommands());
+
+        cluster.member(2).restart(cluster.nowNs);
+        cluster.run(200);
+        assertNotEquals(drafted, cluster.elect());
+    }
 }
