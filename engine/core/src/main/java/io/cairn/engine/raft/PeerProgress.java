@@ -194,6 +194,10 @@ public final class PeerProgress {
         return match;
     }
 
+    public boolean isHeartbeatDue() {
+        return heartbeatDue;
+    }
+
     /** @return true if it would not hold up commits. */
     public boolean keepsUp(final long commitIndex) {
         return state == REPLICATE && (caughtUp || match >= commitIndex);

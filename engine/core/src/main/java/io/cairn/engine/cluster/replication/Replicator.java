@@ -419,7 +419,8 @@ public final class Replicator implements Transport.Receiver {
         }
         final long first = out.logIndex + 1;
         if (runFirst[peer] != first && !read(peer, first)) {
-            return false;
+            // The entries may wait for a disk that hangs. The peer must go on hearing its leader, and being heard.
+            return core.peer(peer).isHeartbeatDue() && deliver(none, out.logIndex);
         }
         final LogCursor cursor = cursors[peer];
         run.wrap(cursor.buffer(), cursor.runOffset(), cursor.runLength(), cursor.runCount(), cursor.segmentId());
