@@ -18,6 +18,11 @@ public final class ReadRetry {
     private static final int ATTEMPTS = 6;
     private static final long FIRST_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(15);
     private static final int PAGE_LENGTH = 4096;
+    /**
+     * Shared, because nobody looks at its content. Not on the heap: after a direct read into an array, JDK 17 keeps a temporary buffer that it cannot
+     * free, and a later, larger read or write of that thread fails.
+     */
+    private static final ByteBuffer DISCARDED = ByteBuffer.allocateDirect(2 * PAGE_LENGTH).alignedSlice(PAGE_LENGTH);
     /** EIO, ENODATA, EBADMSG, EILSEQ and EUCLEAN: what Linux reports for bad sectors and for failed checks of the file system. */
     private static final int[] MEDIA_ERRORS = {PosixMemory.EIO, 61, 74, 84, 117};
 
@@ -98,7 +103,7 @@ public final class ReadRetry {
         }
         if (file instanceof ChannelStorageFile) {
             try (FileChannel direct = FileChannel.open(file.path(), StandardOpenOption.READ, DirectAccess.directOption())) {
-                InterruptedChannels.keptOpen(direct).read(page.clear(), position);
+                InterruptedChannels.keptOpen(direct).read(DISCARDED.duplicate().limit(PAGE_LENGTH), position);
             } catch (final IOException failure) {
                 return !isMediaError(failure);
             } catch (final ReflectiveOperationException | UnsupportedOperationException noDirectIo) {

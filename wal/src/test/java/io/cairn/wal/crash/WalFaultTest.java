@@ -54,6 +54,7 @@ final class WalFaultTest {
         private SimulatedOperation failed;
         private Path failedPath;
         private String forcedAgain;
+        private boolean isReadAgain;
 
         SingleFault(final long failing, final StorageException.Kind kind) {
             this.failing = failing;
@@ -68,6 +69,7 @@ final class WalFaultTest {
                 failedPath = path;
                 return kind;
             }
+            isReadAgain |= failed == SimulatedOperation.READ && calls.size() - 2 == failing && operation == failed && path.equals(failedPath);
             if (failed != null && FORCES.contains(failed) && FORCES.contains(operation) && path.equals(failedPath)) {
                 forcedAgain = operation + " of " + path;
             }
@@ -224,7 +226,8 @@ final class WalFaultTest {
             }
             assertNotNull(fault.failed, "the fault did not strike");
             // A disk that is full when a segment is prepared ahead is no failure as long as there is another one.
-            assertTrue(isRefused || fault.isOfThePreparation(), "went unnoticed");
+            // Neither is a read that succeeds when it is repeated.
+            assertTrue(isRefused || fault.isOfThePreparation() || fault.isReadAgain, "went unnoticed");
             if (isRefused) {
                 run.tryToGoOn();
             }

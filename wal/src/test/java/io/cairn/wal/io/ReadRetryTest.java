@@ -57,6 +57,8 @@ final class ReadRetryTest {
     void shouldReadAFileThatIsShorterThanAPage() throws IOException {
         try (StorageFile file = io.open(Files.write(dir.resolve("file"), new byte[100]), OpenMode.READ)) {
             assertTrue(ReadRetry.isReadable(file, 0));
+            // The probe must leave the thread's temporary buffers usable.
+            Files.write(file.path(), new byte[1 << 16]);
         }
     }
 }
