@@ -19,7 +19,6 @@ import static io.cairn.snapshot.StoreFixture.restore;
 import static io.cairn.snapshot.StoreFixture.settle;
 import static io.cairn.snapshot.StoreFixture.take;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Snapshots and merges of a state that exceeds the memory, on the real file system. They bypass its cache where their pages are aligned. */
@@ -59,7 +58,8 @@ final class UncachedFilesTest {
 
             settle(store);
 
-            assertFalse(Files.exists(file));
+            assertEquals(1, store.damage().damagedCount());
+            assertTrue(Files.exists(file), "without a fallback the log continues no other snapshot, so this one keeps its name");
             assertEquals(List.of(1L, 2L), StoreFixture.indexes(store));
         }
     }
