@@ -53,7 +53,7 @@ public final class RaftCore {
         roles = new Roles(state, outbox, elections, follower, reads, leader);
         repair = new Repair(state, follower, leader);
         retirement = new Retirement(state, leader, roles);
-        sickness = new SickMember(state, leader);
+        sickness = new SickMember(state, leader, roles);
         logEvents = new LogEvents(state, follower, leader, roles, repair, new FullDisk(state, elections, leader, roles));
         inbox = new Inbox(state, outbox, elections, follower, reads, leader, roles, repair);
     }
@@ -155,8 +155,9 @@ public final class RaftCore {
                 elections.holdBack();
             } else {
                 leader.onTime();
-                sickness.onLeaderTime();
-                retirement.onTime();
+                if (!sickness.onLeaderTime()) {
+                    retirement.onTime();
+                }
             }
         } else if (elections.isTimerOver()) {
             if (elections.mayStand() && !sickness.skipsElection()) {

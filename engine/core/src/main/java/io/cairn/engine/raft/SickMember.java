@@ -18,15 +18,19 @@ final class SickMember {
 
     private final RaftState state;
     private final Leader leader;
+    private final Roles roles;
     private Health health = Health.GOOD;
     private long lastSickNs;
     private long transferAtNs;
+    /** The term in which a transfer was tried during this sickness; 0 for none. */
+    private long triedTerm;
     private int doublings;
     private int skipped;
 
-    SickMember(final RaftState state, final Leader leader) {
+    SickMember(final RaftState state, final Leader leader, final Roles roles) {
         this.state = state;
         this.leader = leader;
+        this.roles = roles;
     }
 
     void onHealth(final Health observed) {
@@ -39,6 +43,7 @@ final class SickMember {
             if (health == Health.GOOD) {
                 // If all disks have stalled at once, the followers report it within this time.
                 transferAtNs = state.nowNs + state.settings.electionTimeoutMinNs();
+                triedTerm = 0;
             }
             state.isRecentlySick = true;
             lastSickNs = state.nowNs;
@@ -46,18 +51,30 @@ final class SickMember {
         health = now;
     }
 
-    /** After {@link Leader#onTime}. A transfer blocks commands until it times out, so failed ones are repeated with a backoff. */
-    void onLeaderTime() {
+    /**
+     * After {@link Leader#onTime}. A transfer blocks commands until it times out, so failed ones are repeated with a backoff. It cannot succeed if
+     * the leader's disk no longer delivers the entries that the successor lacks. So a stalled leader steps down after one attempt.
+     *
+     * @return true if this member has stepped down.
+     */
+    boolean onLeaderTime() {
         if (health == Health.GOOD || leader.isTransferring() || state.nowNs - transferAtNs < 0) {
-            return;
+            return false;
         }
         final int successor = leader.fitSuccessor();
         final long ownVote = health == Health.STALLED || !state.knowsItsPromises() ? 0 : 1L << state.selfId;
-        if (successor != RaftState.NONE && Quorum.isWon(state.membership, leader.heardPeers() | ownVote)) {
-            transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << doublings);
-            doublings = Math.min(DOUBLINGS_MAX, doublings + 1);
-            leader.transfer(successor);
+        if (successor == RaftState.NONE || !Quorum.isWon(state.membership, leader.heardPeers() | ownVote)) {
+            return false;
         }
+        if (health == Health.STALLED && triedTerm == state.term) {
+            roles.stepDown();
+            return true;
+        }
+        triedTerm = state.term;
+        transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << doublings);
+        doublings = Math.min(DOUBLINGS_MAX, doublings + 1);
+        leader.transfer(successor);
+        return false;
     }
 
     /** The election timer has expired. @return true if this member lets the others go first. */

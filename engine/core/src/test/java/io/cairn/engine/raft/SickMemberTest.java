@@ -23,6 +23,21 @@ final class SickMemberTest {
     }
 
     @Test
+    void shouldStepDownWhenTheHungDiskKeepsTheLastEntriesFromTheSuccessor() {
+        final Cluster cluster = Cluster.of(3);
+        final Member sick = cluster.elect(0);
+        final long shared = sick.core.lastIndex();
+        cluster.lost = packet -> packet.message().from == 0 && packet.message().type == Message.APPEND && !packet.entries().isEmpty();
+        sick.forcesAtOnce = false;
+        sick.storesAtOnce = false;
+        sick.health = Health.STALLED;
+        sick.propose(1);
+        cluster.run(2_000);
+        assertNotEquals(sick, cluster.leader());
+        assertTrue(cluster.leader().core.commitIndex() > shared);
+    }
+
+    @Test
     void shouldGiveLeadershipBackToAPreferredMemberOnlyAWhileAfterItHasRecovered() {
         final Cluster cluster = Cluster.of(3, settings -> settings.preferredLeaders(1));
         final Member sick = cluster.elect(0);

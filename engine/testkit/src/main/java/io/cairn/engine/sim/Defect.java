@@ -179,7 +179,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     "try { SnapshotVerifier.readManifest(io, own, new Findings(name)); } catch (final io.cairn.wal.io.StorageException e) { " +
                     "io.list(own).forEach(file -> io.delete(own.resolve(file))); io.delete(own); return; }", 60,
                 mix -> mix.variant().isSingleNode() && mix.variant().passingErrorMeanNs() > 0 && mix.trailingEntries() <= 100),
-            new Defect("lead-on-with-a-sick-disk", RAFT + "SickMember.java", "leader.transfer(successor);", "", 60,
+            new Defect("lead-on-with-a-sick-disk", RAFT + "SickMember.java", "successor == RaftState.NONE ||", "true ||", 60,
                 mix -> mix.variant().isSickDisk() && !mix.variant().isUpgrade() && mix.members() >= 3 && mix.weak() == 0),
             new Defect("count-the-vote-of-a-member-that-may-have-lost-pages", RAFT + "Quorum.java", "isMajority(voters, granted & ~unsure)",
                 "isMajority(voters, granted)", 400, Defect::isLosingPages).startingAt(26_238),
