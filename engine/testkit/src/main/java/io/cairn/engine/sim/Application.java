@@ -52,14 +52,31 @@ final class Application {
 
     /** Makes a call if one is due. The simulation advances meanwhile, at most until {@code untilNs}. */
     void step(final long untilNs) {
-        if (host.simulatedNs() < dueNs || !connect()) {
+        if (host.simulatedNs() < dueNs) {
             return;
         }
-        final boolean isAnswered = session.run(this::call, Math.min(untilNs, host.simulatedNs() + CALL_MAX_NS), coverage);
+        final SimulatedMember deposed = deposedLeader();
+        if (deposed != null) {
+            disconnect();
+            session = new StoreSession(deposed, mix, host);
+            coverage.add(Coverage.Event.READ_FROM_A_DEPOSED_LEADER);
+        } else if (!connect()) {
+            return;
+        }
+        final Runnable call = deposed == null ? this::call : () -> get(session.store());
+        final boolean isAnswered = session.run(call, Math.min(untilNs, host.simulatedNs() + CALL_MAX_NS), coverage);
         dueNs = host.simulatedNs() + (isAnswered && rows.isLoading() ? 0 : random.nextLong(PAUSE_MAX_NS));
         if (!isAnswered) {
             disconnect();
         }
+    }
+
+    /** @return a member that still takes itself for the leader although another has committed more, so that its state is stale; or null. */
+    private SimulatedMember deposedLeader() {
+        final long committed = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().committedIndex()).max().orElse(0);
+        return members.stream()
+            .filter(member -> member.isAwake() && member.engine().isLeader() && member.engine().committedIndex() < committed)
+            .findFirst().orElse(null);
     }
 
     private boolean connect() {

@@ -129,6 +129,7 @@ final class Coverage {
         PARTIAL_MERGE,
         PAGE_EVICTED_BY_2Q,
         CALLER_THREAD_READ,
+        READ_FROM_A_DEPOSED_LEADER,
         ROW_READ_BACK,
         TRANSACTION_COMMITTED,
         TRANSACTION_RETRIED,

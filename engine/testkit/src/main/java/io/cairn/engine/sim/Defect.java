@@ -196,7 +196,8 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         return List.of(
             new Defect("serve-a-read-without-a-round-of-heartbeats", RAFT + "Reads.java",
                 "            wanted = true;\n", "            confirm(issued, state.commitIndex);\n", 400,
-                mix -> isDeposingLeaders(mix) && mix.isClockDrifting()).startingAt(1_467_154),
+                mix -> isDeposingLeaders(mix) && mix.isClockDrifting() && mix.variant().isApplication() && !mix.variant().isUpgrade() &&
+                    mix.variant().passingErrorMeanNs() == 0).withVariants().startingAt(5_718_948),
             new Defect("leave-a-round-open-when-a-member-leaves", RAFT + "Leader.java",
                 "reads.onConfiguration(changed & ~(1L << state.selfId));", "", 400,
                 // The leader must end as the only member, with a round open when the other one leaves.
