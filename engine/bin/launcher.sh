@@ -126,7 +126,7 @@ expand_options() {
                 [[ $word == @* ]] && file=${word#@} || file=${word#*=}
                 # Only a regular file: a pipe could not be read again by Java.
                 if [ "$2" -gt 0 ] && [ -f "$file" ] && [ -r "$file" ]; then
-                    expand_options "$(sed 's/#.*//' "$file")" $(($2 - 1))
+                    expand_options "$(tr '\r' '\n' <"$file" | sed 's/#.*//')" $(($2 - 1))
                 fi
                 ;;
             *) printf '%s\n' "$word" ;;
