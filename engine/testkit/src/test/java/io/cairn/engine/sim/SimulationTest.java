@@ -96,6 +96,14 @@ final class SimulationTest {
         new Simulation(seed, Reduction.BASIC).run();
     }
 
+    /** As above, for seeds that need their variants. */
+    @Tag("full")
+    @ParameterizedTest
+    @ValueSource(longs = {99, 7000122, 7000165, 7100820})
+    void shouldHoldEveryInvariantWhereAVariantOnceBrokeOne(final long seed) {
+        new Simulation(seed).run();
+    }
+
     /** Simulations that run at the same time share nothing. */
     @Test
     void shouldDoTheSameBesideAnotherSimulationAsAlone() throws InterruptedException {

@@ -40,9 +40,12 @@ public final class MemberHealth {
     private final Stall syncs;
     private final Stall requests;
     private final Stall segments;
+    private final Stall reads;
     private final Lag applying;
     private final Lag following;
     private final Position updatedNs;
+    private long readWaits;
+    private long readWaitedNs;
     private long refusedAppends;
     private long refusedAtPosition = -1;
     private volatile MemberCondition condition = MemberCondition.NO_LEADER;
@@ -68,6 +71,8 @@ public final class MemberHealth {
         syncs = new Stall(stallNs + (durability == Durability.INTERVAL ? settings.configuration().durationNs(ConfigKeys.DURABILITY_INTERVAL) : 0));
         requests = new Stall(stallNs);
         segments = new Stall(stallNs);
+        reads = new Stall(stallNs);
+        readWaitedNs = member.startNs - stallNs;
         applying = new Lag(2 * stallNs, member.startNs, false);
         following = new Lag(stallNs, member.startNs, true);
         updatedNs = new Position(member.startNs);
@@ -115,7 +120,17 @@ public final class MemberHealth {
         final boolean isSegmentDue = refusedAtPosition == appended && log.allocator().readyCount() == 0 && !log.allocator().isOutOfSpace();
         final boolean areSyncsStalled = syncs.update(isSyncDue, durable, nowNs);
         final boolean areRequestsStalled = requests.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
-        return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled;
+        final boolean areReadsStalled = reads.update(isCommitWaitingForReads(nowNs), core.commitIndex(), nowNs);
+        return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled;
+    }
+
+    /** Without fsyncs, a hung disk may show only in that the entries for the followers cannot be read. */
+    private boolean isCommitWaitingForReads(final long nowNs) {
+        if (counts.readWaits.getPlain() != readWaits) {
+            readWaits = counts.readWaits.getPlain();
+            readWaitedNs = nowNs;
+        }
+        return nowNs - readWaitedNs < stallNs / 2 && core.commitIndex() < core.lastIndex();
     }
 
     /** A permanent learner has joined. A new voter has not until the old voters alone are no longer needed for a quorum. */

@@ -459,7 +459,7 @@ public final class Replicator implements Transport.Receiver {
         final LogCursor cursor = cursors[peer];
         final int bytesMax = Math.min(transport.recordsBytesMax(), core.sendableBytesMax(peer));
         // What a peer missed long ago may have to come from the disk: not on this thread, which everybody waits for.
-        if (cursor.nextIndex() != first && !cursor.seek(first) || !cursor.isAtHand(bytesMax) || !cursor.nextRun(core.sendableIndex(), bytesMax)) {
+        if (cursor.nextIndex() != first && !cursor.seek(first) || !isAtHand(cursor, bytesMax) || !cursor.nextRun(core.sendableIndex(), bytesMax)) {
             runFirst[peer] = 0;
             return false;
         }
@@ -475,6 +475,14 @@ public final class Replicator implements Transport.Receiver {
         runFirst[peer] = first;
         runTo[peer] = cursor.index();
         return true;
+    }
+
+    private boolean isAtHand(final LogCursor cursor, final int bytes) {
+        if (cursor.isAtHand(bytes)) {
+            return true;
+        }
+        counts.readWaits.set(counts.readWaits.getPlain() + 1);
+        return false;
     }
 
     /** A log that was written with longer messages may hold what these do not carry; the peer waits, and who operates it is told why. */

@@ -23,6 +23,8 @@ public final class PipelineCounts {
     public final Position refused = new Position(0);
     /** Sequencer: times an append found no segment ready. */
     public final Position stalled = new Position(0);
+    /** Sequencer: times that entries for a follower were still being read from the disk. */
+    public final Position readWaits = new Position(0);
     /** Sequencer: messages of other members whose entries were damaged on the way. */
     public final Position damagedMessages = new Position(0);
     /** Sequencer: messages dropped because nobody proved to have sent them as a member. */
