@@ -560,7 +560,7 @@ public final class Pipeline implements AutoCloseable {
      * member that does not lead: whether its tail is ever committed is for others to say, and a leader that hears no quorum soon leads no more.
      */
     private boolean isDrained() {
-        if (isRebuildingAsMember()) {
+        if (isRebuildingAsMember() || isWaitingForSnapshot()) {
             return path.remote() == null || path.remote().isStopped();
         }
         return isEveryRequestTaken() && (isEverythingApplied() || member.transport() != null && !isLeader()) &&
@@ -570,6 +570,11 @@ public final class Pipeline implements AutoCloseable {
     /** That may need the other members, for any length of time, so nobody waits for it. */
     private boolean isRebuildingAsMember() {
         return member.transport() != null && path.positions().rebuiltIndex.get() >= 0;
+    }
+
+    /** Entries between the state and the log are missing. Nothing is applied until another member sends a snapshot, which may never happen. */
+    private boolean isWaitingForSnapshot() {
+        return member.transport() != null && path.positions().applied.get() < storage.log().firstIndex() - 1;
     }
 
     private boolean isEveryRequestTaken() {
