@@ -30,7 +30,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 class ErrorTableTest {
     private static final String NODE = "node --data-dir $none --id 0 --members";
-    private static final String NO_CLUSTER = "kv get k --cluster localhost:1 --timeout 100ms";
+    private static final String NO_CLUSTER = "kv get k --cluster 127.0.0.1:1 --timeout 100ms";
     private static final String LONG = "k".repeat(32_769);
     /** The command line, the exit code, what the line says. */
     private static final List<Row> ROWS = List.of(
@@ -68,7 +68,7 @@ class ErrorTableTest {
         row(1, "configuration file $none does not exist", "kv get k --data-dir $data --config $none"),
         row(1, "file $bad: durability=all is not os, group, interval", "kv get k --data-dir $data --config $bad"),
         row(1, "configuration file $foreign cannot be read: Is a directory", "kv get k --data-dir $data --config $foreign"),
-        row(1, "no member of the cluster lets this client in (the last one tried: member localhost:1 does not answer): start", NO_CLUSTER),
+        row(1, "no member of the cluster lets this client in (the last one tried: member 127.0.0.1:1 does not answer): start", NO_CLUSTER),
         row(1, "'localhost' is not a valid member: write HOST:PORT, separated by commas", "kv get k --cluster localhost"),
         row(1, "$none: no such file; name a file that holds the secret", "kv get k --cluster localhost:1 --secret-file $none"),
         row(2, "--data-dir is for a directory that this process opens: leave it out with --cluster", NO_CLUSTER + " --data-dir $data"),
@@ -98,8 +98,8 @@ class ErrorTableTest {
         row(2, "name some members with --cluster HOST:PORT,...; see cairn cluster status --help", "cluster status"),
         row(2, "'3' is not a valid member: write N=HOST:PORT", "cluster add 3 --cluster localhost:1"),
         row(2, "'99' is not a valid member id: it takes 0 to 31", "cluster remove 99 --cluster localhost:1"),
-        row(1, "no leader completed the request in time: member localhost:1 does not answer",
-            "cluster remove 0 --cluster localhost:1 --timeout 300ms"),
+        row(1, "no leader completed the request in time: member 127.0.0.1:1 does not answer",
+            "cluster remove 0 --cluster 127.0.0.1:1 --timeout 300ms"),
         row(1, "$none: no such directory; name the data directory of a stopped member", "cluster recover --accept-loss --data-dir $none"),
         row(1, "the directory belongs to no cluster: there is nothing to recover",
             "cluster recover --accept-loss --data-dir $data --profile small"),
