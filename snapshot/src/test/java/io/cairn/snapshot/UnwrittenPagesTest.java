@@ -61,6 +61,7 @@ final class UnwrittenPagesTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepSnapshotsViewsAndTheStateRightWhilePagesChangeBetweenSlices() {
         try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState model = new TestState(); TestState state = blank();
             Pin view = state.tables().newPin()) {

@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.SimulatedStorageIo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,6 +44,7 @@ final class SegmentAllocatorTest {
     /** Recycled segments show it: their zeros differ from what the disk has. */
     @ParameterizedTest
     @CsvSource({"1000, false, true", "1, false, true", "1000, true, false"})
+    @Tag("full")
     void shouldForceSegmentsSliceBySliceWhenAnswersWaitForTheLog(final long groupMs, final boolean isUnforced, final boolean isSliced) {
         try (SimulatedStorageIo disk = new SimulatedStorageIo(1).writeBackOneOf(Integer.MAX_VALUE)) {
             final LogFixture fixture = new LogFixture(Path.of("/log"), disk);

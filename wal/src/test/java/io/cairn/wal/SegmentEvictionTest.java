@@ -5,6 +5,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.BufferUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ final class SegmentEvictionTest {
     }
 
     @Test
+    @Tag("full")
     void shouldEvictOldSegmentsOnceTheyAreReadAndStillServeAndRecycleThem() throws IOException {
         try (LogCursor slow = log.newCursor()) {
             appendUntil(2);
@@ -74,6 +76,7 @@ final class SegmentEvictionTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSkipASegmentThatIsDeletedButNotRetiredYet() throws IOException {
         appendUntil(2);
         segments.get(0).path(null);

@@ -11,6 +11,7 @@ import io.cairn.fsm.KeyValueReplies;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +88,7 @@ final class AsyncGetTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"callers", "shared", "invoker"})
+    @Tag("full")
     void shouldMatchAModelThatExceedsTheCacheAcrossARestart(final String mode) {
         open(mode);
         final SplittableRandom random = new SplittableRandom(1);

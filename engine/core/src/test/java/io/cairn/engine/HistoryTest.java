@@ -14,6 +14,7 @@ import io.cairn.fsm.ApplyStatus;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,6 +106,7 @@ final class HistoryTest {
     }
 
     @Test
+    @Tag("full")
     void shouldRefuseSessionsOfAnotherClusterAtTheSameAddress() {
         create(1, 1);
         cluster.launch(0);

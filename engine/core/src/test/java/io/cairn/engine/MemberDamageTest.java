@@ -334,6 +334,7 @@ final class MemberDamageTest {
 
     /** What a member promised, and whose directory this is, stands nowhere else: it refuses, and does not come back but as a new one. */
     @Test
+    @Tag("full")
     void shouldRefuseToStartWhereItDoesNotKnowWhatItPromisedAndComeBackBlank() {
         refuses("both copies of the first slot of the promise", () -> {
             flip(log().resolve("stable"), 24);

@@ -6,6 +6,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.Profile;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -46,6 +47,7 @@ class CairnCliTest {
     }
 
     @Test
+    @Tag("full")
     void shouldHelpForEveryCommandAndRefuseAnUnknownOptionOfIt() {
         for (final List<String> command : everyCommand()) {
             final List<String> help = new ArrayList<>(command);

@@ -1,5 +1,6 @@
 package io.cairn.engine.raft;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -118,6 +119,7 @@ final class MembershipTest {
     }
 
     @Test
+    @Tag("full")
     void shouldCatchUpHoweverFastTheLogGrows() {
         final Cluster cluster = Cluster.of(3, settings -> settings.catchUp(100));
         final Member leader = cluster.elect(0);

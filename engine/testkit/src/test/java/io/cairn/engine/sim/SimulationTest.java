@@ -106,6 +106,7 @@ final class SimulationTest {
 
     /** Simulations that run at the same time share nothing. */
     @Test
+    @Tag("full")
     void shouldDoTheSameBesideAnotherSimulationAsAlone() throws InterruptedException {
         final TreeMap<Long, Long> together = new Campaign(7, 10, WORKERS, 0, 1).tracing().run(() -> { }).traces();
         final TreeMap<Long, Long> alone = new Campaign(7, 10, 1, 0, 1).tracing().run(() -> { }).traces();
