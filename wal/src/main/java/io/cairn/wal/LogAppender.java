@@ -81,6 +81,7 @@ final class LogAppender {
     }
 
     private void tail(final Segment segment, final int newOffset) {
+        segment.bytesBefore((tail == null ? 0 : tail.bytesBefore() + offset) - newOffset);
         tail = segment;
         tailAddress = segment.address();
         tailLimit = segment.limit();
@@ -282,6 +283,12 @@ final class LogAppender {
     /** Any thread. */
     long publishedIndex() {
         return LogPositions.index(positions.appended());
+    }
+
+    /** The bytes published since the log was opened. Any thread. */
+    long publishedBytes() {
+        final Segment segment = touchSegment;
+        return segment.bytesBefore() + segment.publishedEnd();
     }
 
     Segment tail() {

@@ -223,16 +223,11 @@ final class LogTruncation {
      * Prepares, begins and activates a segment where there is none.
      */
     Segment begin(final long base, final long prevTerm, final int prevChain) {
-        Segment fresh = allocator.take();
-        allocator.tryAgain();
-        for (int i = 0; fresh == null && i < 3; i++) {
-            allocator.doWork();
-            fresh = allocator.take();
-        }
+        final Segment fresh = allocator.takeOrPrepare();
         if (fresh == null) {
             throw new WalException(
                 WalException.Kind.NO_SPACE,
-                context.dir() + ": the disk has no room for a segment of " + context.segmentBytes() +
+                context.dir() + ": the disk has no room for a segment of " + context.segmentBytesMin() +
                     " bytes; free some space, or choose smaller segments");
         }
         boolean isActive = false;

@@ -19,7 +19,11 @@ final class PreTouch {
     PreTouch(final WalContext context, final CursorRegistry cursors) {
         this.context = context;
         this.cursors = cursors;
-        isEnabled = context.preTouchPages() > 0 && context.forceMethod() == ForceMethod.MSYNC_RANGE;
+        isEnabled = isEnabled(context);
+    }
+
+    static boolean isEnabled(final WalContext context) {
+        return context.preTouchPages() > 0 && context.forceMethod() == ForceMethod.MSYNC_RANGE;
     }
 
     void follow(final LogAppender logAppender) {

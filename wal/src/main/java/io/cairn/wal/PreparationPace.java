@@ -23,6 +23,7 @@ final class PreparationPace {
     private long sliceStartNs;
     private long unsyncedBytes;
     private long preparedBytes;
+    private int segmentBytes;
     private volatile boolean isHurried;
 
     /** @param hasSpaceToFree whether the allocator has files to delete, which wait for this segment. */
@@ -40,7 +41,8 @@ final class PreparationPace {
         isHurried = true;
     }
 
-    void beginSegment() {
+    void beginSegment(final int length) {
+        segmentBytes = length;
         sliceStartNs = System.nanoTime();
         preparedBytes = 0;
     }
@@ -84,12 +86,17 @@ final class PreparationPace {
         return !ready.isEmpty() && tail != null && preparedBytes > tail.publishedEnd();
     }
 
-    /** The log is closing; or nothing is prepared, and the appender has no segment or is in the second half of the one it has. */
+    /** The log is closing; or the appender has no segment, or less room than half of this one. While segments grow, less than all of it. */
     private boolean isUrgent() {
-        if (isHurried || !ready.isEmpty()) {
+        final Segment next = ready.peek();
+        if (isHurried || next != null && next.length() >= segmentBytes) {
             return isHurried;
         }
         final Segment segment = preTouch.tail();
-        return segment == null || segment.isRetired() || segment.publishedEnd() > segment.limit() / 2;
+        if (segment == null || segment.isRetired()) {
+            return true;
+        }
+        final long roomBytes = segment.limit() - segment.publishedEnd() + (next == null ? 0L : next.length());
+        return roomBytes < (segment.length() < segmentBytes ? segmentBytes : segmentBytes / 2);
     }
 }

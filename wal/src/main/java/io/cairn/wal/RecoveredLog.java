@@ -1,6 +1,5 @@
 package io.cairn.wal;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -93,7 +92,7 @@ final class RecoveredLog {
         close(name);
         active.remove(name);
         spares.remove(name);
-        final Path leftover = directory.setAside(name, context.segmentBytes());
+        final SpareFile leftover = directory.setAside(name, context.segmentBytesMin(), context.segmentBytes());
         if (leftover != null) {
             allocator.leftover(leftover);
         }

@@ -56,6 +56,7 @@ final class Segment {
     private boolean cold;
     private boolean warmed;
     private long markSequence;
+    private volatile long bytesBefore;
     private long firstRecordIndex = SegmentDescriptor.NOT_BEGUN;
     private int firstRecordOffset = SegmentDescriptor.RECORDS_OFFSET;
     private int publishedEnd = SegmentDescriptor.RECORDS_OFFSET;
@@ -411,6 +412,15 @@ final class Segment {
 
     void publishedEnd(final int end) {
         PUBLISHED_END.setRelease(this, end);
+    }
+
+    /** What the appender has written since the log was opened, less the offset at which it stands here. */
+    long bytesBefore() {
+        return bytesBefore;
+    }
+
+    void bytesBefore(final long bytes) {
+        bytesBefore = bytes;
     }
 
     long lastIndex() {

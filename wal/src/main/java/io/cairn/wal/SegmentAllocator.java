@@ -6,11 +6,14 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
-import org.agrona.concurrent.OneToOneConcurrentArrayQueue;
 
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Keeps segments ready for the appender, and decides which released ones are recycled or deleted. It may block on the disk, so the engine gives it a
@@ -19,10 +22,12 @@ import java.util.Deque;
 public final class SegmentAllocator implements Agent {
     static final int RETIRED_CAPACITY = 1024;
     /**
-     * Cycles between two looks whether a disk that ran full has room again, and for which appends wait there for whoever reads what could be
-     * recycled: a reader that stands still must not have them wait for ever.
+     * The most cycles between two checks whether a full disk has room again, and those for which appends wait there for a reader of a segment that
+     * could be recycled: a reader that stands still must not block them for ever.
      */
     static final int FULL_CYCLES = 256;
+    private static final long MEASURE_FULL_MS = 20;
+    private static final long MEASURE_MS = 1_000;
     private static final long PARK_BUSY_NS = 5_000_000L;
     private static final long PARK_PINNED_NS = 200_000_000L;
     private static final long PARK_IDLE_NS = 1_000_000_000L;
@@ -35,11 +40,13 @@ public final class SegmentAllocator implements Agent {
     private final long clusterId;
     private final CursorRegistry cursors;
     private final LogHealth health;
-    private final OneToOneConcurrentArrayQueue<Segment> ready;
+    /** The appender takes from the head; the allocator takes oversized ones back. */
+    private final Queue<Segment> ready = new ConcurrentLinkedQueue<>();
     private final ManyToOneConcurrentArrayQueue<Segment> retired = new ManyToOneConcurrentArrayQueue<>(RETIRED_CAPACITY);
     private final Deque<Segment> waiting = new ArrayDeque<>();
-    private final Deque<Segment> pool = new ArrayDeque<>();
-    private final Deque<Path> leftovers = new ArrayDeque<>();
+    private final Deque<SpareFile> pool = new ArrayDeque<>();
+    private final AtomicLong diskBytes = new AtomicLong();
+    private final SegmentSizing sizing;
     private final GradualRemoval removal;
     private final IoBudget budget = new IoBudget();
     private final AppendAlarm alarm = new AppendAlarm();
@@ -48,11 +55,17 @@ public final class SegmentAllocator implements Agent {
     private final SegmentFactory factory;
     private final SegmentEviction eviction;
     private LogAppender appender;
+    private LongSupplier logBytes = () -> 0;
     private long parkedAtIndex;
+    private long nowMs;
+    private long measuredMs;
+    /** No prepared segment is longer. */
+    private int readyLengthMax;
     private boolean diskFull;
     private int fullCycles;
     private int pinnedCycles;
     private boolean closed;
+    private volatile long reservedBytes;
     private volatile boolean isSparingMemory;
     private volatile boolean isTrimming;
     private volatile boolean isTrimmed;
@@ -67,21 +80,27 @@ public final class SegmentAllocator implements Agent {
         storageIo = context.storageIo();
         dir = context.dir();
         removal = new GradualRemoval(storageIo, dir);
-        ready = new OneToOneConcurrentArrayQueue<>(Math.max(2, context.segmentsAhead()));
+        sizing = new SegmentSizing(context);
         preTouch = new PreTouch(context, cursors);
         pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree);
-        factory = new SegmentFactory(context, clusterId, metadata, health, pace, preTouch, () -> diskFull = true);
+        factory = new SegmentFactory(context, clusterId, metadata, health, pace, diskBytes, () -> diskFull = true);
         eviction = new SegmentEviction(storageIo, cursors);
     }
 
-    synchronized void follow(final LogAppender logAppender) {
+    /** Called when recovery is over. */
+    synchronized void follow(final LogAppender logAppender, final LongSupplier logSizeBytes, final long otherBytes) {
         appender = logAppender;
+        logBytes = logSizeBytes;
         preTouch.follow(logAppender);
+        diskBytes.set(otherBytes + logSizeBytes.getAsLong());
+        ready.forEach(segment -> diskBytes.addAndGet(segment.length()));
+        pool.forEach(file -> diskBytes.addAndGet(file.length()));
+        sizing.start(context.epochClockMs().getAsLong(), appender.publishedBytes(), appender.touchSegment().length());
     }
 
-    /** A file from an earlier run that may become a segment again: of full length, and named as one in preparation, since its bytes mean nothing. */
-    synchronized void leftover(final Path path) {
-        leftovers.add(path);
+    /** A file from an earlier run that may become a segment again. It is named as one in preparation, since its bytes mean nothing. */
+    synchronized void leftover(final SpareFile file) {
+        pool.add(file);
     }
 
     @Override
@@ -93,18 +112,35 @@ public final class SegmentAllocator implements Agent {
             throw new WalException(
                 WalException.Kind.IO, dir + ": an earlier operation failed; no segment is prepared until the log is opened again");
         }
+        observe();
         int work = collect();
-        if (ready.size() < Math.max(1, context.segmentsAhead())) {
-            work += prepareOne();
+        if (ready.size() < context.segmentsAhead()) {
+            work += prepareOne(false);
         }
+        if (ready.size() >= context.segmentsAhead()) {
+            work += trimOne();
+        }
+        work += takeBackOversized();
         work += preTouch.doWork();
-        work += trimOne();
         work += removal.doWork(System.nanoTime(), budget);
-        isTrimmed = isTrimming && retired.isEmpty() && pool.isEmpty() && leftovers.isEmpty() && !removal.isFreeing();
+        isTrimmed = isTrimming && retired.isEmpty() && pool.isEmpty() && !sizing.isOversized(readyLengthMax) && !removal.isFreeing();
         final boolean isNothingLeft = diskFull && ready.isEmpty() && pool.isEmpty() && retired.isEmpty();
         pinnedCycles = isNothingLeft && !waiting.isEmpty() ? pinnedCycles + 1 : 0;
         exhausted = isNothingLeft && (waiting.isEmpty() || pinnedCycles >= FULL_CYCLES);
         return work;
+    }
+
+    private void observe() {
+        nowMs = context.epochClockMs().getAsLong();
+        sizing.update(nowMs, appender == null ? 0 : appender.publishedBytes(), reservedBytes, isTrimming);
+        if (!diskFull && Math.abs(nowMs - measuredMs) >= MEASURE_MS) {
+            measure();
+        }
+    }
+
+    private void measure() {
+        measuredMs = nowMs;
+        sizing.measure(logBytes.getAsLong());
     }
 
     /**
@@ -116,7 +152,7 @@ public final class SegmentAllocator implements Agent {
         final long index = appender.publishedIndex();
         final boolean isLoaded = preTouch.isEnabled() && index - parkedAtIndex > 1;
         parkedAtIndex = index;
-        if (isLoaded || diskFull || ready.size() < Math.max(1, context.segmentsAhead()) || removal.isFreeing()) {
+        if (isLoaded || diskFull || ready.size() < context.segmentsAhead() || removal.isFreeing()) {
             return PARK_BUSY_NS;
         }
         if (!alarm.set(preTouch.isEnabled() ? index + WAKING_ENTRIES : LogPositions.INDEX_MASK)) {
@@ -126,7 +162,17 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Whether released segments are deleted instead of kept for reuse. Those that are prepared stay. Any thread.
+     * Keeps room for other files on the log's volume: no segment is created that would leave less usable space. Segments get shorter as the room
+     * runs out, and are still recycled. A log that cannot go on without a segment, after a reset or for a repair, takes one regardless. Any thread.
+     *
+     * @param bytes counts until it is set again; 0 at first.
+     */
+    public void leaveFree(final long bytes) {
+        reservedBytes = Math.max(0, bytes);
+    }
+
+    /**
+     * Whether released segments are deleted instead of kept for reuse, and prepared ones are no longer than the present load needs. Any thread.
      *
      * @param value true while little is written, or disk is to be given back.
      */
@@ -161,18 +207,47 @@ public final class SegmentAllocator implements Agent {
         return isTrimming || !retired.isEmpty() || removal.isFreeing();
     }
 
+    /** Deletes a spare file that is not going to be recycled. */
     private int trimOne() {
-        if (!isTrimming || ready.size() < Math.max(1, context.segmentsAhead()) || pool.isEmpty() && leftovers.isEmpty()) {
+        for (int i = pool.size(); i > 0; i--) {
+            final SpareFile file = pool.poll();
+            if (isTrimming || !isWorthKeeping(file.length())) {
+                delete(file);
+                return 1;
+            }
+            pool.add(file);
+        }
+        return 0;
+    }
+
+    private boolean isWorthKeeping(final int length) {
+        return sizing.isWorthKeeping(length, factory.canCreateUntouched());
+    }
+
+    /** Replaces one prepared segment by a shorter one. Until then it is in the pool, so a full disk cannot leave the log without it. */
+    private int takeBackOversized() {
+        if (!sizing.isOversized(readyLengthMax)) {
             return 0;
         }
-        if (pool.isEmpty()) {
-            delete(leftovers.poll());
-        } else {
-            final Segment segment = pool.poll();
-            segment.close();
-            delete(segment.path());
+        readyLengthMax = 0;
+        Segment longest = null;
+        for (final Segment segment : ready) {
+            if (segment.length() > readyLengthMax) {
+                readyLengthMax = segment.length();
+                longest = segment;
+            }
         }
-        return 1;
+        if (!sizing.isOversized(readyLengthMax) || !ready.remove(longest)) {
+            return 1;
+        }
+        eviction.onRetired(longest);
+        pool.add(SpareFile.of(longest));
+        return 1 + prepareOne(false);
+    }
+
+    /** All files in the log's directory. Any thread. */
+    long diskBytes() {
+        return diskBytes.get();
     }
 
     /** The log is about to be closed: the segment in preparation is finished without pauses. Any thread. */
@@ -208,8 +283,8 @@ public final class SegmentAllocator implements Agent {
      * @return false when there is neither a file to recycle nor room for another.
      */
     public synchronized boolean hasRoom() {
-        if (ready.isEmpty() && pool.isEmpty() && leftovers.isEmpty() && retired.isEmpty() && waiting.isEmpty() &&
-            storageIo.usableSpaceBytes(dir) < context.segmentBytes()) {
+        if (ready.isEmpty() && pool.isEmpty() && retired.isEmpty() && waiting.isEmpty() &&
+            storageIo.usableSpaceBytes(dir) < context.segmentBytesMin()) {
             diskFull = true;
             exhausted = true;
         }
@@ -239,9 +314,9 @@ public final class SegmentAllocator implements Agent {
         return clusterId;
     }
 
-    /** A segment beside those that wait to be begun, for one that was lost; null where the disk has no room. Syncer, while the Sequencer goes on. */
+    /** Replaces a lost segment, which may have had any length; null where the disk has no room. Syncer, while the Sequencer goes on. */
     synchronized Segment prepareApart() {
-        return closed || health.isFailed() ? null : factory.create(true);
+        return closed || health.isFailed() ? null : factory.create(context.segmentBytes(), true);
     }
 
     /** The next prepared segment, null if there is none. Sequencer, or the Syncer while the Sequencer rests. */
@@ -284,38 +359,46 @@ public final class SegmentAllocator implements Agent {
             work++;
             if (segment.path() == null) {
                 segment.close();
-            } else if (segment.length() == context.segmentBytes() && pool.size() + ready.size() < context.recycledMax()) {
-                pool.add(segment);
+                diskBytes.addAndGet(-segment.length());
+            } else if (segment.length() >= context.segmentBytesMin() && pool.size() + ready.size() < context.recycledMax()) {
+                pool.add(SpareFile.of(segment));
             } else {
-                segment.close();
-                delete(segment.path());
+                delete(SpareFile.of(segment));
             }
         }
         return work;
     }
 
-    /** A look now and then, on the allocator's thread: with room to spare, so that a disk that is nearly full does not go to and fro. */
+    /** Asks the file system only now and then, and wants room for two segments, so that a disk that is nearly full does not go to and fro. */
     private boolean hasRoomAgain() {
         fullCycles++;
-        if (fullCycles < FULL_CYCLES) {
+        if (fullCycles < FULL_CYCLES && Math.abs(nowMs - measuredMs) < MEASURE_FULL_MS) {
             return false;
         }
         fullCycles = 0;
-        try {
-            diskFull = storageIo.usableSpaceBytes(dir) < 2L * context.segmentBytes();
-        } catch (final StorageException ignore) {
-            // Whether there is room is not known: as before.
-            return false;
-        }
+        measure();
+        diskFull = sizing.usableBytes() < 2L * context.segmentBytesMin() || !sizing.mayCreate(context.segmentBytesMin());
         return !diskFull;
     }
 
-    /** The log cannot go on without a segment: the next one is tried for whatever was found before. */
-    synchronized void tryAgain() {
+    /** As {@link #take}, for a log that cannot go on without a segment: prepares one whatever was found or reserved before. */
+    synchronized Segment takeOrPrepare() {
+        Segment segment = take();
         diskFull = false;
+        for (int i = 0; segment == null && i < 3; i++) {
+            observe();
+            collect();
+            diskFull = false;
+            prepareOne(true);
+            segment = take();
+        }
+        return segment;
     }
 
-    private void delete(final Path path) {
+    private void delete(final SpareFile file) {
+        final Path path = file.path();
+        file.close();
+        diskBytes.addAndGet(-file.length());
         try {
             if (context.isPreparingGently() && !closed) {
                 removal.delete(path);
@@ -330,34 +413,58 @@ public final class SegmentAllocator implements Agent {
         }
     }
 
-    private int prepareOne() {
+    private int prepareOne(final boolean ignoresReservation) {
+        final boolean mayCreate = !diskFull || hasRoomAgain();
+        if (!mayCreate && pool.isEmpty()) {
+            return 0;
+        }
+        measure();
         eviction.evictOld();
-        pace.beginSegment();
-        final boolean isUntouched = isSparingMemory && factory.canCreateUntouched();
-        final Segment created = isUntouched && !diskFull ? factory.create(false) : null;
-        final Segment segment;
-        if (created != null) {
-            segment = created;
-        } else if (!pool.isEmpty()) {
-            final Segment old = pool.poll();
-            segment = factory.recycle(old.file(), old.region(), old.path(), old.isCold() || old.isAnyUnreadable());
-        } else if (!leftovers.isEmpty()) {
-            segment = factory.reopen(leftovers.poll());
-        } else if (!diskFull || hasRoomAgain()) {
-            segment = factory.create(!isUntouched);
-        } else {
-            segment = null;
+        final int length = sizing.nextLength();
+        final boolean isUntouched = factory.canCreateUntouched() && (isSparingMemory || !sizing.isFast());
+        SpareFile spare = isUntouched ? null : pollSuitable();
+        Segment segment = spare == null && mayCreate ? create(length, !isUntouched, ignoresReservation) : null;
+        if (segment == null && spare == null) {
+            spare = pool.poll();
+        }
+        if (spare != null) {
+            segment = factory.recycle(spare, sizing.isOversized(spare.length()) ? length : spare.length());
         }
         if (segment == null) {
             return 0;
         }
-        if (!ready.offer(segment)) {
-            throw new IllegalStateException("no room for a prepared segment");
-        }
+        exhausted = false;
+        readyLengthMax = Math.max(readyLengthMax, segment.length());
+        ready.add(segment);
         if (factory.recyclesWithoutReading()) {
             eviction.onPrepared(segment);
         }
         return 1;
+    }
+
+    private SpareFile pollSuitable() {
+        for (int i = pool.size(); i > 0; i--) {
+            final SpareFile file = pool.poll();
+            if (sizing.suits(file.length())) {
+                return file;
+            }
+            pool.add(file);
+        }
+        return null;
+    }
+
+    /** A quota can refuse what the volume has room for, so the minimum is tried too. */
+    private Segment create(final int length, final boolean isTouched, final boolean ignoresReservation) {
+        if (!ignoresReservation && !sizing.mayCreate(length)) {
+            diskFull = true;
+            return null;
+        }
+        final Segment segment = factory.create(length, isTouched);
+        if (segment != null || length == context.segmentBytesMin()) {
+            return segment;
+        }
+        diskFull = false;
+        return factory.create(context.segmentBytesMin(), isTouched);
     }
 
     /**
@@ -377,19 +484,15 @@ public final class SegmentAllocator implements Agent {
             for (Segment segment = ready.poll(); segment != null; segment = ready.poll()) {
                 closing.step(segment::close);
             }
-            for (final Segment segment : pool) {
-                closing.step(segment::close);
+            for (final SpareFile file : pool) {
+                closing.step(file.segment() == null ? () -> delete(file) : file::close);
             }
             for (final Segment segment : waiting) {
                 closing.step(segment::close);
             }
-            for (final Path path : leftovers) {
-                closing.step(() -> delete(path));
-            }
             removal.close();
             pool.clear();
             waiting.clear();
-            leftovers.clear();
         }
     }
 }

@@ -16,6 +16,7 @@ import java.util.List;
  * Opens segment files of a directory and checks that each is what its name says.
  */
 final class SegmentDirectory {
+    static final String UNDECIDED_PREFIX = "undecided-";
     private static final int SEGMENT_BYTES_MAX = 1 << 30;
 
     private final StorageIo storageIo;
@@ -232,23 +233,36 @@ final class SegmentDirectory {
     }
 
     /**
-     * Takes a file out of the log. One of the right length gets the name of a segment in preparation, so that nobody mistakes what a crash left in
+     * Takes a file out of the log. One of a usable length gets the name of a segment in preparation, so that nobody mistakes what a crash left in
      * it for something, and can be recycled; one that has such a name already may have been left half allocated and goes, as any other does.
      *
      * @return the file to recycle, null if it was deleted.
      */
-    Path setAside(final String name, final int segmentBytes) {
-        final boolean isSized;
+    SpareFile setAside(final String name, final int lengthMin, final int lengthMax) {
+        final long size;
         try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
-            isSized = file.size() == segmentBytes;
+            size = file.size();
         }
-        if (!isSized || SegmentNames.isTemporary(name)) {
+        if (size < lengthMin || size > lengthMax || !isPossible(size) || SegmentNames.isTemporary(name)) {
             delete(name);
             return null;
         }
         final Path aside = dir.resolve(SegmentNames.temporary(SegmentNames.segmentId(name)));
         storageIo.rename(dir.resolve(name), aside);
-        return aside;
+        return new SpareFile(aside, (int)size, null);
+    }
+
+    /** The size of the files that are not segments. */
+    long otherBytes() {
+        long bytes = LogIdentity.FILE_LENGTH + StableFile.FILE_LENGTH;
+        for (final String name : storageIo.list(dir)) {
+            if (name.startsWith(UNDECIDED_PREFIX)) {
+                try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
+                    bytes += file.size();
+                }
+            }
+        }
+        return bytes;
     }
 
     void delete(final String name) {

@@ -9,6 +9,7 @@ import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
 
 import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
 
@@ -38,7 +39,7 @@ final class SegmentFactory {
     private final LogMetadata metadata;
     private final LogHealth health;
     private final PreparationPace pace;
-    private final PreTouch preTouch;
+    private final AtomicLong diskBytes;
     private final Runnable onDiskFull;
     private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
     private final boolean isKeptClean;
@@ -51,14 +52,14 @@ final class SegmentFactory {
         final LogMetadata metadata,
         final LogHealth health,
         final PreparationPace pace,
-        final PreTouch preTouch,
+        final AtomicLong diskBytes,
         final Runnable onDiskFull) {
         this.context = context;
         this.clusterId = clusterId;
         this.metadata = metadata;
         this.health = health;
         this.pace = pace;
-        this.preTouch = preTouch;
+        this.diskBytes = diskBytes;
         this.onDiskFull = onDiskFull;
         storageIo = context.storageIo();
         dir = context.dir();
@@ -73,19 +74,33 @@ final class SegmentFactory {
 
     /** Whether a new segment can do without any of its pages until the appender is near. */
     boolean canCreateUntouched() {
-        return preTouch.isEnabled() && context.acknowledgesUnforced();
+        return PreTouch.isEnabled(context) && context.acknowledgesUnforced();
     }
 
     /** @param isTouched false to leave its pages to {@link PreTouch}; only if {@link #canCreateUntouched}. */
-    Segment create(final boolean isTouched) {
+    Segment create(final int length, final boolean isTouched) {
+        Segment segment = null;
+        pace.beginSegment(length);
+        diskBytes.addAndGet(length);
+        try {
+            segment = createFile(length, isTouched);
+            return segment;
+        } finally {
+            if (segment == null) {
+                diskBytes.addAndGet(-length);
+            }
+        }
+    }
+
+    private Segment createFile(final int length, final boolean isTouched) {
         final long id = metadata.takeSegmentId();
         final Path temporary = dir.resolve(SegmentNames.temporary(id));
         StorageFile file = null;
         MappedRegion region = null;
         try {
             file = storageIo.open(temporary, OpenMode.CREATE_NEW);
-            file.allocate(context.segmentBytes());
-            region = file.map(0, context.segmentBytes(), true);
+            file.allocate(length);
+            region = file.map(0, length, true);
             region.advise(Advice.RANDOM);
             if (!canCreateUntouched()) {
                 // Written blocks make each fsync cheaper. Where no commit waits for one, that is not worth writing the segment twice.
@@ -95,7 +110,7 @@ final class SegmentFactory {
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
             region.advise(Advice.DONT_NEED);
             file.force();
-            if (isTouched && preTouch.isEnabled() && !isKeptClean) {
+            if (isTouched && PreTouch.isEnabled(context) && !isKeptClean) {
                 dirty(file, region);
             }
             return publish(segment) ? segment : null;
@@ -109,8 +124,9 @@ final class SegmentFactory {
     }
 
     private void dirty(final StorageFile file, final MappedRegion region) {
-        for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
-            final int until = Math.min(context.segmentBytes(), at + SLICE_LENGTH);
+        final int length = region.buffer().capacity();
+        for (int at = 0; at < length; at += SLICE_LENGTH) {
+            final int until = Math.min(length, at + SLICE_LENGTH);
             if (!writeZeros(file, region, at, until - at) && !region.populate(at, until - at)) {
                 PreTouch.touchPages(region.buffer().addressOffset(), at, until);
             }
@@ -169,20 +185,33 @@ final class SegmentFactory {
      * Gives an old segment a new life. A crash on the way leaves a file whose index range is released, or one that is named as a spare: both are
      * recycled again.
      *
-     * @param isOld true when its pages may have to come from the disk.
+     * @param length that of the file, or less.
      */
-    Segment recycle(final StorageFile file, final MappedRegion region, final Path path, final boolean isOld) {
+    Segment recycle(final SpareFile spare, final int length) {
+        pace.beginSegment(length);
+        final Segment old = spare.segment();
+        if (old != null && length == old.length()) {
+            return recycle(old.file(), old.region(), old.path(), old.isCold() || old.isAnyUnreadable());
+        }
+        spare.close();
+        return reopen(spare, length);
+    }
+
+    /** @param isOld true when its pages may have to come from the disk. */
+    private Segment recycle(final StorageFile file, final MappedRegion region, final Path path, final boolean isOld) {
+        final int segmentBytes = region.buffer().capacity();
         Segment recycled = null;
         try {
-            if (isOld && !isReadable(file)) {
+            if (isOld && !isReadable(file, segmentBytes)) {
                 storageIo.delete(path);
+                diskBytes.addAndGet(-segmentBytes);
                 return null;
             }
             final long id = metadata.takeSegmentId();
             final Path temporary = dir.resolve(SegmentNames.temporary(id));
             storageIo.rename(path, temporary);
-            for (int at = 0; at < context.segmentBytes(); at += SLICE_LENGTH) {
-                final int length = Math.min(SLICE_LENGTH, context.segmentBytes() - at);
+            for (int at = 0; at < segmentBytes; at += SLICE_LENGTH) {
+                final int length = Math.min(SLICE_LENGTH, segmentBytes - at);
                 if (!writeZeros(file, region, at, length)) {
                     region.prefetch(at, 2 * SLICE_LENGTH);
                     region.buffer().setMemory(at, length, (byte)0);
@@ -212,26 +241,34 @@ final class SegmentFactory {
     }
 
     /** Where a sector cannot be read, a store into its page ends the process: such a file gets no new life. */
-    private boolean isReadable(final StorageFile file) {
-        bytes.open(file, context.segmentBytes());
+    private boolean isReadable(final StorageFile file, final int segmentBytes) {
+        bytes.open(file, segmentBytes);
         boolean isReadable = true;
-        for (int at = 0; isReadable && at < context.segmentBytes(); at += SLICE_LENGTH) {
-            isReadable = bytes.isReadable(at, Math.min(SLICE_LENGTH, context.segmentBytes() - at));
+        for (int at = 0; isReadable && at < segmentBytes; at += SLICE_LENGTH) {
+            isReadable = bytes.isReadable(at, Math.min(SLICE_LENGTH, segmentBytes - at));
             pace.rest();
         }
         bytes.release();
         return isReadable;
     }
 
-    Segment reopen(final Path path) {
+    /** A shorter length is fsynced before any header names it. The file keeps its first blocks, which a new one might not get on a full disk. */
+    private Segment reopen(final SpareFile spare, final int length) {
+        final Path path = spare.path();
+        diskBytes.addAndGet(length - spare.length());
         StorageFile file = null;
         MappedRegion region = null;
         try {
             file = storageIo.open(path, OpenMode.READ_WRITE);
-            region = file.map(0, context.segmentBytes(), true);
+            if (length < spare.length()) {
+                file.truncate(length);
+                file.force();
+            }
+            region = file.map(0, length, true);
             region.advise(Advice.RANDOM);
         } catch (final StorageException failure) {
             abandon(region, file, path);
+            diskBytes.addAndGet(-length);
             return refused(failure, "a segment could not be recycled");
         }
         return recycle(file, region, path, true);

@@ -17,6 +17,8 @@ public final class WalContext {
     private Path dir;
     private StorageIo storageIo;
     private int segmentBytes = 64 << 20;
+    private int segmentBytesMin;
+    private boolean sizingByLoad;
     private int recordBytesMax;
     private ForceMethod forceMethod = ForceMethod.MSYNC_RANGE;
     private long clusterId;
@@ -65,6 +67,10 @@ public final class WalContext {
             "recordBytesMax",
             recordBytesMax,
             "from 1 to " + fits + ", what a segment of " + segmentBytes + " bytes holds");
+        segmentBytesMin = sizingByLoad ? SegmentDescriptor.SEGMENT_BYTES_MIN : segmentBytes;
+        while (SegmentDescriptor.payloadMax(segmentBytesMin) < recordBytesMax) {
+            segmentBytesMin = Math.min(segmentBytes, 2 * segmentBytesMin);
+        }
         require(forceMethod != null, "forceMethod", "null", "one of MSYNC_RANGE, FDATASYNC, PWRITE_FDATASYNC");
         require(clusterId >= 0, "clusterId", clusterId, "0 for any, or a positive number");
         require(preTouchPages >= 0 && preTouchPages <= 1 << 18, "preTouchPages", preTouchPages, "from 0 to " + (1 << 18));
@@ -420,7 +426,7 @@ public final class WalContext {
     }
 
     /**
-     * The wall clock in milliseconds, for the creation time in segment headers only.
+     * The wall clock in milliseconds, for the creation time in segment headers and for the write rate.
      *
      * @return the setting.
      */
@@ -429,7 +435,7 @@ public final class WalContext {
     }
 
     /**
-     * Sets the wall clock in milliseconds, for the creation time in segment headers only.
+     * Sets the wall clock in milliseconds, for the creation time in segment headers and for the write rate.
      *
      * @param value of the setting.
      * @return this.
@@ -474,6 +480,23 @@ public final class WalContext {
         coveredTerm = term;
         coveredChain = chain & 0xFFFF_FFFFL;
         return this;
+    }
+
+    /**
+     * Makes {@link #segmentBytes()} a maximum. Segments are then as long as the write rate needs and the volume allows, and hold at least one record
+     * of {@link #recordBytesMax()}. Off by default.
+     *
+     * @param value false for segments of one length.
+     * @return this for a fluent API.
+     */
+    public WalContext sizingByLoad(final boolean value) {
+        checkOpen();
+        sizingByLoad = value;
+        return this;
+    }
+
+    int segmentBytesMin() {
+        return segmentBytesMin;
     }
 
     long coveredTerm() {

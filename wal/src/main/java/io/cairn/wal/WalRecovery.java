@@ -325,7 +325,7 @@ final class WalRecovery {
     private void copyAside(final SegmentScan scan, final long index) {
         final Segment tail = scan.segment();
         final int end = log.end.offset();
-        final Path aside = directory.resolve("undecided-" + index + "-" + tail.id() + ".bytes");
+        final Path aside = directory.resolve(SegmentDirectory.UNDECIDED_PREFIX + index + "-" + tail.id() + ".bytes");
         final FileBytes bytes = log.bytes.open(tail.file(), tail.length());
         int until = end;
         for (int at = bytes.firstNonZero(end, tail.limit()); at < tail.limit(); at = bytes.firstNonZero(until, tail.limit())) {

@@ -184,7 +184,10 @@ public final class WalVerifier {
         if (nextIndex < 0) {
             return;
         }
-        if (reader.baseIndex() != nextIndex) {
+        if (reader.baseIndex() > nextIndex && reader.baseIndex() <= metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET)) {
+            // Released segments are recycled in any order.
+            firstIndex = reader.baseIndex();
+        } else if (reader.baseIndex() != nextIndex) {
             find(reader.path(), 0, nextIndex, "the segment begins at index " + reader.baseIndex() + ", the one before ends before " + nextIndex);
         } else if (reader.prevChain() != chain || reader.prevTerm() != term) {
             find(reader.path(), 0, nextIndex, "the segment does not continue the one before");

@@ -88,7 +88,7 @@ public final class WriteAheadLog implements AutoCloseable {
             repair = new LogRepair(context, this::segmentOf, metadata, allocator, forcer, positions, health, faulty);
             recover(identity);
             forcer.usesEndMarks(context.usesEndMarks());
-            allocator.follow(appender);
+            allocator.follow(appender, this::sizeBytes, new SegmentDirectory(storageIo, dir, clusterId).otherBytes());
             report.durationNs(System.nanoTime() - startNs);
             isOpen = true;
         } catch (final StorageException failure) {
@@ -594,6 +594,11 @@ public final class WriteAheadLog implements AutoCloseable {
             bytes += segment.length();
         }
         return bytes;
+    }
+
+    /** The bytes of all files of the log: segments with entries, spares, those in preparation, and the small files. Any thread. */
+    public long diskBytes() {
+        return allocator.diskBytes();
     }
 
     /**

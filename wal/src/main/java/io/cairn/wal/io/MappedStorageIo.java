@@ -227,8 +227,10 @@ public final class MappedStorageIo implements StorageIo {
 
     @Override
     public long usableSpaceBytes(final Path dir) {
+        // Finding the file store reads the table of mounts. It is needed only to tell a full volume from an error.
+        final long bytes = dir.toFile().getUsableSpace();
         try {
-            return Files.getFileStore(dir).getUsableSpace();
+            return bytes > 0 ? bytes : Files.getFileStore(dir).getUsableSpace();
         } catch (final IOException failure) {
             throw failure(dir, "the free space cannot be read", failure);
         }

@@ -1,0 +1,139 @@
+package io.cairn.wal;
+
+import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.layout.RecordDescriptor;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.util.List;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+final class SegmentSizingTest {
+    private static final Path DIR = Path.of("/log");
+    private static final int MIN = 16 << 10;
+    private static final int MAX = 128 << 10;
+    private static final int PAYLOAD_BYTES = 1000;
+
+    private final SimulatedStorageIo disk = new SimulatedStorageIo(1).capacityBytes(16 << 20);
+    private final LogFixture fixture = new LogFixture(DIR, disk);
+    private WriteAheadLog log;
+    private long nowMs;
+
+    @AfterEach
+    void verifyAndClose() {
+        assertEquals(disk.files().stream().mapToLong(disk::sizeOf).sum(), log.diskBytes());
+        log.close();
+        assertEquals(List.of(), WalVerifier.verify(disk, DIR).findings());
+        assertEquals(0, disk.openHandles());
+        disk.close();
+    }
+
+    private void open(final boolean isUnforced) {
+        log = new WriteAheadLog(fixture.context().segmentBytes(MAX).recordBytesMax(2000).sizingByLoad(true).segmentsAhead(2).recycledMax(8)
+            .preparingGently(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
+        fixture.log = log;
+        settle();
+    }
+
+    private void settle() {
+        for (int i = 0; log.allocator().doWork() > 0; i++) {
+            assertTrue(i < 100, "the allocator does not come to rest");
+        }
+    }
+
+    /** @return false if the log ran out of space. */
+    private boolean write(final int count, final long stepMs) {
+        for (int i = 0; i < count; i++) {
+            if (fixture.append(RecordDescriptor.COMMAND, log.lastIndex() + 1, 1, PAYLOAD_BYTES) < 0) {
+                return false;
+            }
+            log.publish();
+            log.forceFull();
+            nowMs += stepMs;
+            settle();
+        }
+        return true;
+    }
+
+    private void releaseAll() {
+        log.force();
+        log.releasePrefix(log.lastIndex() + 1);
+        settle();
+    }
+
+    private long longest(final String prefix) {
+        return disk.files().stream().filter(file -> file.getFileName().toString().matches(prefix + ".*wal")).mapToLong(disk::sizeOf).max().orElse(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldStaySmallUnderLightWritesAndGrowWithTheLoad(final boolean isUnforced) {
+        open(isUnforced);
+        assertTrue(write(60, 1_000));
+        releaseAll();
+        assertEquals(MIN, longest(""));
+        assertTrue(log.diskBytes() < 6 * MIN, () -> log.diskBytes() + " bytes");
+
+        assertTrue(write(100, 0));
+        assertEquals(MAX, longest("spare"));
+
+        assertTrue(write(10, 10_000));
+        log.force();
+        assertEquals(MIN, longest("spare"));
+    }
+
+    @Test
+    void shouldLeaveRoomFreeAndNoticeWhenLessIsWanted() {
+        open(false);
+        final long reserved = disk.usableSpaceBytes(DIR) - 10 * MIN;
+        log.allocator().leaveFree(reserved);
+        assertFalse(write(1_000, 0));
+        assertTrue(log.allocator().isOutOfSpace());
+        assertEquals(reserved, disk.usableSpaceBytes(DIR));
+        assertEquals(MIN, longest(""));
+
+        log.allocator().leaveFree(reserved - MIN);
+        nowMs += 20;
+        settle();
+        assertFalse(log.allocator().isOutOfSpace());
+        assertFalse(write(1_000, 0));
+
+        releaseAll();
+        assertTrue(write(20, 0), "recycles");
+    }
+
+    @Test
+    void shouldShortenItsSparesWhenNoNewFileIsAllowed() {
+        open(false);
+        assertTrue(write(300, 0));
+        log.allocator().leaveFree(Long.MAX_VALUE);
+        releaseAll();
+        assertEquals(2, log.allocator().readyCount());
+        assertEquals(MIN, longest("spare"));
+        assertEquals(MAX, longest("0"));
+    }
+
+    @Test
+    void shouldResetWhateverIsToBeLeftFree() {
+        open(false);
+        log.allocator().leaveFree(Long.MAX_VALUE);
+        assertFalse(write(1_000, 0));
+        log.reset(5_000, 2, 7);
+        settle();
+        assertEquals(5_000, log.lastIndex());
+    }
+
+    @Test
+    void shouldCountTheSparesOfAnEarlierRun() {
+        open(false);
+        assertTrue(write(200, 0));
+        log.close();
+        open(false);
+    }
+}
