@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * Writes the directories that {@link ReleasedDataTest} opens. It runs on the class path of a release (docs/decisions/build.md), so it uses only
- * what every release has. Each directory holds two snapshots and log entries after them.
+ * the public API. Each directory but {@code compacted} holds a chain of snapshots and log entries after it.
  */
 final class ReleaseFixture {
     static final int KEYS = 600;
@@ -37,6 +37,11 @@ final class ReleaseFixture {
         try (StorageEngine engine = StorageEngine.launch(context(root.resolve("node")))) {
             fill(engine, List.of(engine), root.resolve("node"));
         }
+        writeLongChain(root.resolve("chain"));
+        try (StorageEngine engine = StorageEngine.launch(context(root.resolve("compacted")))) {
+            fill(engine, List.of(engine), root.resolve("compacted"));
+            engine.compact().get();
+        }
         final List<StorageEngine> members = new ArrayList<>();
         for (int id = 0; id < MEMBERS; id++) {
             final ClusterContext cluster = new ClusterContext().memberId(id).bootstrap(true);
@@ -55,6 +60,21 @@ final class ReleaseFixture {
         final StorageEngine killed = StorageEngine.launch(context(root.resolve("killed")));
         fill(killed, List.of(killed), root.resolve("killed"));
         Runtime.getRuntime().halt(0);
+    }
+
+    /** At the low rate, a release that merges in the background writes the last increment during a merge, on a base that the merge replaces. */
+    private static void writeLongChain(final Path directory) throws Exception {
+        try (StorageEngine engine = StorageEngine.launch(context(directory).set("snapshot.rate", "64k"))) {
+            fill(engine, List.of(engine), directory);
+            final KeyValueStore store = engine.keyValueStore();
+            for (int i = 0; i < 4; i++) {
+                store.put(bytes("link/" + i), bytes("chain"));
+                snapshot(engine, List.of(engine));
+            }
+            Thread.sleep(5000);
+            store.put(bytes("link/last"), bytes("log"));
+            Files.writeString(Path.of(directory + ".digest"), Long.toString(engine.digest(false).value()));
+        }
     }
 
     private static void fill(final StorageEngine leader, final List<StorageEngine> all, final Path name) throws Exception {

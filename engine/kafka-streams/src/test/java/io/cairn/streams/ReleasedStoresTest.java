@@ -9,6 +9,7 @@ import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.SessionStore;
 import org.apache.kafka.streams.state.VersionedBytesStore;
 import org.apache.kafka.streams.state.WindowStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,17 +23,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Stores that an earlier release wrote with {@link #main} open with their records and changelog offsets. */
 final class ReleasedStoresTest {
     private static final Duration RETENTION = Duration.ofHours(1);
     private static final int RECORDS = 100;
     private static final long STEP_MS = 30_000;
+    private static final int CHAIN_RECORDS = 2000;
+    private static final int CHAIN_ROUNDS = 7;
+    private static final int ROUNDS_MAX = 200;
 
     @TempDir
     private Path dir;
@@ -72,7 +78,7 @@ final class ReleasedStoresTest {
     }
 
     /** @param arguments the directory to write the fixture into. */
-    public static void main(final String[] arguments) {
+    public static void main(final String[] arguments) throws InterruptedException {
         final StoreBench bench = new StoreBench(Path.of(arguments[0]), Map.of());
         final Task task = new Task(bench);
         for (int i = 0; i < RECORDS; i++) {
@@ -80,6 +86,21 @@ final class ReleasedStoresTest {
             task.put(i);
         }
         task.close(RECORDS - 1);
+
+        // Each close writes an increment. The pause lets a release that merges in the background do so.
+        for (int round = 0; round < CHAIN_ROUNDS; round++) {
+            final KeyValueStore<Bytes, byte[]> chain = openChain(Path.of(arguments[0]));
+            Thread.sleep(1500);
+            for (int i = round == 0 ? 0 : CHAIN_RECORDS + round - 1; i < CHAIN_RECORDS + round; i++) {
+                chain.put(key(i), value(i));
+            }
+            StoreBench.commit(chain, round);
+            chain.close();
+        }
+    }
+
+    private static KeyValueStore<Bytes, byte[]> openChain(final Path directory) {
+        return new StoreBench(directory, Map.of()).open(CairnStores.keyValueStore("chain").get());
     }
 
     private void unpack(final String release) throws IOException {
@@ -113,7 +134,7 @@ final class ReleasedStoresTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0"})
+    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9"})
     void shouldOpenEveryKindOfStoreAndContinue(final String release) throws IOException {
         unpack(release);
         for (int count = RECORDS; count < RECORDS + 2; count++) {
@@ -133,6 +154,31 @@ final class ReleasedStoresTest {
             bench.input(count);
             task.put(count);
             task.close(count);
+        }
+    }
+
+    /** The store has a merged snapshot with increments on it, and the chain that was merged as its fallback. */
+    @Tag("full")
+    @Test
+    void shouldContinueAChainUntilItsFilesAreReplaced() throws IOException {
+        unpack("ac0424c9");
+        final List<Path> released;
+        try (Stream<Path> snapshots = Files.list(dir.resolve("cairn/chain/snapshots"))) {
+            released = snapshots.toList();
+        }
+        boolean isReplaced = false;
+        for (int round = CHAIN_ROUNDS; !isReplaced; round++) {
+            assertTrue(round < ROUNDS_MAX, () -> "snapshots of the release are left: " + released.stream().filter(Files::exists).toList());
+            isReplaced = released.stream().noneMatch(Files::exists);
+            final KeyValueStore<Bytes, byte[]> chain = openChain(dir);
+            assertEquals(round - 1L, chain.committedOffset(StoreBench.CHANGELOG));
+            final int count = CHAIN_RECORDS + round - 1;
+            for (int i = 0; i < count; i++) {
+                assertArrayEquals(value(i), chain.get(key(i)));
+            }
+            chain.put(key(count), value(count));
+            StoreBench.commit(chain, round);
+            chain.close();
         }
     }
 }
