@@ -53,11 +53,13 @@ public final class RocksDatabase implements AutoCloseable {
      * @throws RocksDBException if it cannot be opened.
      */
     public RocksDatabase(final Path directory, final boolean isSynced, final long stateBytes) throws RocksDBException {
-        this(directory, isSynced, stateBytes, Long.MAX_VALUE);
+        this(directory, isSynced, stateBytes, Long.MAX_VALUE, CompressionType.NO_COMPRESSION);
     }
 
-    /** The same with a memory budget. If that is less than the data needs, it covers the memtables too, as RocksDB's manual advises. */
-    public RocksDatabase(final Path directory, final boolean isSynced, final long stateBytes, final long cacheBytesMax) throws RocksDBException {
+    /** The same with compression and a memory budget. If the data needs more, the budget covers the memtables too, as RocksDB's manual advises. */
+    public RocksDatabase(
+        final Path directory, final boolean isSynced, final long stateBytes, final long cacheBytesMax, final CompressionType compression)
+        throws RocksDBException {
         RocksDB.loadLibrary();
         this.directory = directory;
         final Options options = owned(new Options())
@@ -65,7 +67,7 @@ public final class RocksDatabase implements AutoCloseable {
             .setWriteBufferSize(WRITE_BUFFER_BYTES)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors()))
             .setRecycleLogFileNum(isSynced ? RECYCLED_LOGS : 0)
-            .setCompressionType(CompressionType.NO_COMPRESSION);
+            .setCompressionType(compression);
         if (stateBytes > 0) {
             final HyperClockCache cache = owned(new HyperClockCache(Math.min(cacheBytesMax, cacheBytes(stateBytes)), 0, -1, false));
             if (cacheBytesMax < cacheBytes(stateBytes)) {

@@ -35,9 +35,13 @@ final class CapacityCommandTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "--rows disk|there are open, space, memory, large",
+        "--rows disk|there are open, restart, compacted, space, steady, speed, load, memory, large",
         "--only oracle|there are cairn, rocksdb, lmdb",
         "--rows large --only lmdb|measures only Cairn",
+        "--rows load,memory|memory includes load",
+        "--values xml|there are random, json",
+        "--only baseline|give its class path with --baseline",
+        "--baseline missing/*|--baseline has no io/cairn/engine/StorageEngine.class",
         "--memory 1m|is less than the 256m",
         "--overwrites 0|is not between 1 and",
         "--set durability=group|the benchmark sets it"
@@ -56,7 +60,9 @@ final class CapacityCommandTest {
         final Map<?, ?> document = (Map<?, ?>) Json.read(Files.readString(json));
         assertEquals(List.of(), document.get("failures"));
         final Map<?, ?> figures = (Map<?, ?>) document.get("figures");
-        assertEquals(25, figures.size(), text::toString);
+        // The bytes written need a block device, and a count of sectors may be 0.
+        figures.keySet().removeIf(figure -> figure.toString().contains("bytes written"));
+        assertEquals(27, figures.size(), text::toString);
         figures.forEach((figure, values) -> {
             final Map<?, ?> byProduct = (Map<?, ?>) values;
             final boolean isCairnOnly = figure.toString().startsWith("large") || figure.toString().contains("state memory");
@@ -64,6 +70,19 @@ final class CapacityCommandTest {
             byProduct.values().forEach(runs -> assertTrue(((Number) ((List<?>) runs).get(0)).doubleValue() > 0, figure::toString));
         });
         assertEquals(0, data.toFile().list().length);
+    }
+
+    @Test
+    void shouldMeasureDiskAndSpeedWithJsonOnAnotherClassPath() throws IOException {
+        final Path json = directory.resolve("capacity.json");
+        assertEquals(0, run("--rows restart,compacted,steady,speed,load --values json --only baseline --keys 2k --size 1m --no-cgroup --idle 10ms " +
+            "--warm-up 50ms --sustain 200ms --duration 50ms --set wal.segment.size=4m --data-dir " + directory.resolve("data") + " --json " + json +
+            " --baseline " + System.getProperty("java.class.path")), text::toString);
+        final Map<?, ?> document = (Map<?, ?>) Json.read(Files.readString(json));
+        final Map<?, ?> figures = (Map<?, ?>) document.get("figures");
+        final boolean hasDevice = List.of().equals(document.get("remarks"));
+        assertEquals(hasDevice, figures.containsKey("steady, bytes written / bytes put"), text::toString);
+        assertEquals(hasDevice ? 24 : 22, figures.size(), text::toString);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.cairn.bench.peers.capacity;
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.service.StoreWorker;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.wal.io.FileTrees;
 import org.agrona.CloseHelper;
 
@@ -15,12 +16,20 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Runs rows for products in turns, each in a new directory, and collects the figures. One thread. */
 public final class CapacityRun {
     /** What can be measured; the last is for Cairn only. */
-    public static final List<String> ROWS = List.of("open", "space", "memory", "large");
+    public static final List<String> ROWS = List.of("open", "restart", "compacted", "space", "steady", "speed", "load", "memory", "large");
+    /** Cairn with {@code snapshot.fallback=false}. */
+    public static final String NO_FALLBACK = "no-fallback";
+    /** Cairn from {@link CapacityPlan#baseline}. */
+    public static final String BASELINE = "baseline";
+    /** What can take part. */
+    public static final List<String> PRODUCTS = List.of("cairn", "rocksdb", "lmdb", NO_FALLBACK, BASELINE);
 
     private static final List<String> JVM_FLAGS = List.of(
         "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
@@ -31,6 +40,11 @@ public final class CapacityRun {
     private static final int WARM_UP_FACTOR = 2;
     /** The mix goes on for this many times its first phase, so that it includes the compactions that it causes. */
     private static final int SUSTAINED_FACTOR = 40;
+    private static final int NEW_STORE_KEYS = 1_000;
+    /** For a new store to prepare its files in the background. */
+    private static final long SETTLE_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long STEADY_NS = TimeUnit.MINUTES.toNanos(5);
+    private static final long SPEED_PUTS_NS = TimeUnit.SECONDS.toNanos(30);
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
     private static final double NS_PER_S = 1e9;
@@ -42,10 +56,13 @@ public final class CapacityRun {
     private final Map<String, Map<String, List<Double>>> figures = new LinkedHashMap<>();
     private final List<String> failures = new ArrayList<>();
     private final Map<String, MemoryLimit> limits = new LinkedHashMap<>();
+    private final List<String> remarks = new ArrayList<>();
     private String product;
+    private String label;
     private String turn;
     private int keys;
     private boolean isOrdered;
+    private boolean isJson;
 
     /**
      * Nothing runs yet.
@@ -66,20 +83,25 @@ public final class CapacityRun {
      * Measures one row. A product that fails is noted, and the others go on.
      *
      * @param row      of {@link #ROWS}.
-     * @param products of {@link StoreWorker#PRODUCTS}.
+     * @param products of {@link #PRODUCTS}.
+     * @param values   {@code random} or {@code json}.
+     * @param isNamed  whether the names of the figures begin with the kind of value.
      * @throws IOException if the directory cannot be made or deleted.
      */
-    public void run(final String row, final List<String> products) throws IOException {
+    public void run(final String row, final List<String> products, final String values, final boolean isNamed) throws IOException {
         isOrdered = "large".equals(row);
-        final boolean isLimited = isOrdered || "memory".equals(row);
+        isJson = "json".equals(values);
+        label = isNamed ? values + ": " : "";
+        final boolean hasTurns = "memory".equals(row) || "load".equals(row) && plan.hasGets();
+        final boolean isLimited = isOrdered || "memory".equals(row) || "load".equals(row);
         keys = isLimited ? (int) (plan.sizeBytes() / StoreWorker.ENTRY_BYTES) : plan.keys();
-        final List<String> names = isOrdered ? products.stream().filter("cairn"::equals).toList() : products;
+        final List<String> names = isOrdered ? products.stream().filter(CapacityRun::isCairn).toList() : products;
         try {
             if (isLimited && plan.memoryBytes() > 0) {
                 names.forEach(name -> limits.put(name, new MemoryLimit(name, plan.memoryBytes())));
             }
             // Stores can be open together only if each has a limit of its own.
-            final int together = "memory".equals(row) && !limits.isEmpty() ? names.size() : 1;
+            final int together = hasTurns && !limits.isEmpty() ? names.size() : 1;
             for (int run = 1; run <= plan.runs(); run++) {
                 for (int i = 0; i < names.size(); i += together) {
                     takeTurn(row, run, names.subList(i, i + together));
@@ -93,13 +115,17 @@ public final class CapacityRun {
 
     private void takeTurn(final String row, final int run, final List<String> names) throws IOException {
         product = names.get(0);
-        turn = row + ", run " + run + " of " + plan.runs();
+        turn = label + row + ", run " + run + " of " + plan.runs();
         Files.createDirectories(place);
         try {
             switch (row) {
                 case "open" -> open(run);
+                case "restart" -> restart();
+                case "compacted" -> compacted();
                 case "space" -> space();
-                case "memory" -> memory(names);
+                case "steady" -> steady();
+                case "speed" -> speed();
+                case "load", "memory" -> memory(row, names);
                 default -> large();
             }
         } catch (final IOException ex) {
@@ -110,7 +136,7 @@ public final class CapacityRun {
     }
 
     private void fail(final String name, final String row, final IOException cause) {
-        failures.add(name + " in the row " + row + ": " + cause.getMessage());
+        failures.add(name + " in the row " + label + row + ": " + cause.getMessage());
     }
 
     /** Each run is killed at another moment, so that the runs meet different points between two snapshots. */
@@ -130,10 +156,77 @@ public final class CapacityRun {
         }
     }
 
-    private void space() throws IOException {
+    private void restart() throws IOException {
+        try (StoreProcess store = start()) {
+            ask(store, "create");
+            final long startNs = System.nanoTime();
+            ask(store, "load");
+            note("restart, random load, puts/s", keys * NS_PER_S / (System.nanoTime() - startNs));
+        }
+        try (StoreProcess store = start()) {
+            note("restart, SIGKILL after the load, first get, ms", ask(store, "open") / NS_PER_MS);
+        }
+    }
+
+    private void compacted() throws IOException {
+        keys = NEW_STORE_KEYS;
         try (StoreProcess store = start()) {
             ask(store, "create");
             store.watch();
+            ask(store, "load");
+            store.await(Math.min(SETTLE_NS, plan.idleNs()));
+            note("new store with 1,000 keys, peak disk, MiB", store.peakDiskBytes() / MIB);
+        }
+        FileTrees.delete(place.resolve(product));
+        keys = plan.keys();
+        try (StoreProcess store = start()) {
+            ask(store, "create");
+            final long liveBytes = ask(store, "load");
+            ask(store, "compact");
+            final long diskBytes = store.diskBytes();
+            note("compacted, keys and values, MiB", liveBytes / MIB);
+            note("compacted, disk, MiB", diskBytes / MIB);
+            note("compacted, disk / live", (double) diskBytes / liveBytes);
+        }
+    }
+
+    private void steady() throws IOException {
+        try (StoreProcess store = start()) {
+            ask(store, "create");
+            final long liveBytes = ask(store, "load");
+            final String name = product + ": " + label;
+            new SteadyPhase(store, device(), liveBytes, line -> results.accept(name + "warm-up, " + line))
+                .run(plan.rate(), plan.warmUpNs(), (figure, value) -> { });
+            final SteadyPhase phase = new SteadyPhase(store, device(), liveBytes, line -> results.accept(name + "steady, " + line));
+            phase.run(plan.rate(), plan.sustainNs() > 0 ? plan.sustainNs() : STEADY_NS, (figure, value) -> note("steady, " + figure, value));
+            if (isCairn(product)) {
+                note("steady, times that all snapshots were replaced", phase.turnovers());
+            }
+        }
+    }
+
+    /** The stores run one after the other, because a process that is stopped between turns would find its snapshots due at other times. */
+    private void speed() throws IOException {
+        try (StoreProcess store = start()) {
+            ask(store, "create");
+            note("speed, random load, puts/s", load(store, Long.MAX_VALUE));
+            ask(store, "close");
+            store.sync();
+        }
+        try (StoreProcess store = start()) {
+            note("speed, first get after a clean close, ms", ask(store, "open") / NS_PER_MS);
+            ask(store, "read");
+            final String callers = " uniform " + plan.threads() + " ";
+            final long putsNs = plan.sustainNs() > 0 ? plan.sustainNs() : SPEED_PUTS_NS;
+            note("speed, uniform gets/s", ask(store, "get" + callers + plan.durationNs()));
+            note("speed, sustained puts/s", ask(store, "put" + callers + putsNs + " " + plan.durationNs() / 2));
+        }
+    }
+
+    private void space() throws IOException {
+        try (StoreProcess store = start()) {
+            ask(store, "create");
+            store.watchWithMemory();
             long liveBytes = ask(store, "load");
             final long startNs = System.nanoTime();
             for (int i = 0; i < plan.overwrites(); i++) {
@@ -143,7 +236,7 @@ public final class CapacityRun {
             note("overwrites, keys and values, MiB", liveBytes / MIB);
             note("overwrites, peak disk, MiB", store.peakDiskBytes() / MIB);
             note("overwrites, peak anonymous memory, MiB", store.peakMemoryBytes() / MIB);
-            if (isCairn()) {
+            if (isCairn(product)) {
                 note("overwrites, peak state memory, MiB", store.peakStateBytes() / MIB);
             }
             note("90 % deleted, keys and values, MiB", ask(store, "delete") / MIB);
@@ -156,45 +249,79 @@ public final class CapacityRun {
         }
     }
 
-    private void memory(final List<String> names) throws IOException {
-        final StoreTurns turns = new StoreTurns((name, cause) -> fail(name, "memory", cause));
+    private void memory(final String row, final List<String> names) throws IOException {
+        final StoreTurns turns = new StoreTurns((name, cause) -> fail(name, row, cause));
         final List<StoreProcess> stores = new ArrayList<>();
         try {
             for (final String name : names) {
                 product = name;
                 final StoreProcess store = start();
                 stores.add(store);
-                if (!tryPrepare(store, turns)) {
+                if (!tryPrepare(row, store, turns)) {
                     store.close();
                     FileTrees.delete(place.resolve(name));
                 }
             }
             final long durationNs = plan.durationNs();
             measure(turns, "memory limit, uniform gets/s", "get uniform", WARM_UP_FACTOR * durationNs, durationNs);
-            measure(turns, "memory limit, Zipfian gets/s", "get zipfian", WARM_UP_FACTOR * durationNs, durationNs);
-            measure(turns, "memory limit, 50 % puts, uniform, operations/s", "mix uniform", WARM_UP_FACTOR * durationNs, durationNs);
-            measure(turns, "memory limit, the same sustained, operations/s", "mix uniform", 0, SUSTAINED_FACTOR * durationNs);
+            if ("memory".equals(row)) {
+                measure(turns, "memory limit, Zipfian gets/s", "get zipfian", WARM_UP_FACTOR * durationNs, durationNs);
+                measure(turns, "memory limit, 50 % puts, uniform, operations/s", "mix uniform", WARM_UP_FACTOR * durationNs, durationNs);
+                measure(turns, "memory limit, the same sustained, operations/s", "mix uniform", 0, SUSTAINED_FACTOR * durationNs);
+            }
         } finally {
             stores.forEach(StoreProcess::close);
         }
     }
 
-    /** @return false if the load failed or was cut off. */
-    private boolean tryPrepare(final StoreProcess store, final StoreTurns turns) {
+    /** @return false if the store takes no turns, because its load failed, was cut off, or is all that is measured. */
+    private boolean tryPrepare(final String row, final StoreProcess store, final StoreTurns turns) {
         try {
             ask(store, "create");
-            note("memory limit, random load, puts/s", load(store, isCairn() ? Long.MAX_VALUE : plan.loadLimitNs()));
-            final long loaded = store.ask("loaded");
-            note("memory limit, random load, % of the keys", 100 * loaded / keys);
-            if (loaded == keys) {
+            final boolean hasTurns = loadBeyondMemory(store) && ("memory".equals(row) || plan.hasGets());
+            if (hasTurns) {
                 ask(store, "finish");
                 turns.add(product, store);
             }
-            return loaded == keys;
+            return hasTurns;
         } catch (final IOException ex) {
-            fail(product, "memory", ex);
+            fail(product, row, ex);
             return false;
         }
+    }
+
+    /** @return false if it was cut off. */
+    private boolean loadBeyondMemory(final StoreProcess store) throws IOException {
+        final Optional<BlockDevice> device = device();
+        store.sync();
+        final long writtenBeforeBytes = device.isPresent() ? device.get().writtenBytes() : 0;
+        store.watch();
+        final long startNs = System.nanoTime();
+        final long liveBytes = ask(store, "load " + (isCairn(product) ? Long.MAX_VALUE : plan.loadLimitNs()));
+        final long durationNs = System.nanoTime() - startNs;
+        final long peakBytes = store.peakDiskBytes();
+        store.unwatch();
+        final long loaded = store.ask("loaded");
+        note("memory limit, random load, puts/s", loaded * NS_PER_S / durationNs);
+        note("memory limit, random load, % of the keys", 100 * loaded / keys);
+        note("memory limit, load, peak disk, MiB", peakBytes / MIB);
+        note("memory limit, load, peak disk / live", (double) peakBytes / liveBytes);
+        if (device.isPresent()) {
+            store.sync();
+            note("memory limit, load, bytes written / bytes put", (double) (device.get().writtenBytes() - writtenBeforeBytes) / liveBytes);
+        }
+        return loaded == keys;
+    }
+
+    private Optional<BlockDevice> device() throws IOException {
+        final Optional<BlockDevice> device = BlockDevice.of(place);
+        final String remark =
+            "bytes written are not measured: " + place.getParent() + " has no device in /sys/dev/block; give a --data-dir on ext4 or XFS";
+        if (device.isEmpty() && !remarks.contains(remark)) {
+            remarks.add(remark);
+            results.accept(remark);
+        }
+        return device;
     }
 
     private void measure(final StoreTurns turns, final String figure, final String command, final long warmUpNs, final long durationNs) {
@@ -211,7 +338,6 @@ public final class CapacityRun {
 
     private void large() throws IOException {
         try (StoreProcess store = start()) {
-            store.ask("ordered");
             ask(store, "create");
             store.watch();
             note("large, load in key order, puts/s", load(store, Long.MAX_VALUE));
@@ -219,7 +345,6 @@ public final class CapacityRun {
             ask(store, "close");
         }
         try (StoreProcess store = start()) {
-            store.ask("ordered");
             note("large, launch to first get, ms", ask(store, "open") / NS_PER_MS);
             note("large, verify files and rows, s", ask(store, "verify") / NS_PER_S);
             note("large, backup, s", ask(store, "backup") / NS_PER_S);
@@ -234,8 +359,9 @@ public final class CapacityRun {
         return store.ask("loaded") * NS_PER_S / durationNs;
     }
 
-    private boolean isCairn() {
-        return "cairn".equals(product);
+    /** Whether a product is a build or configuration of Cairn. */
+    public static boolean isCairn(final String name) {
+        return "cairn".equals(name) || NO_FALLBACK.equals(name) || BASELINE.equals(name);
     }
 
     private long ask(final StoreProcess store, final String command) throws IOException {
@@ -252,10 +378,21 @@ public final class CapacityRun {
         command.addAll(JVM_FLAGS);
         // Cairn keeps its page tables on the heap. All products get the same.
         command.add("-Xmx" + heapMib() + "m");
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), StoreWorker.class.getName()));
-        command.addAll(List.of(product, directory.toString(), Integer.toString(keys), Long.toString(memoryBytes)));
+        final String classPath = BASELINE.equals(product) ? Baseline.workerClassPath(plan.baseline()) : System.getProperty("java.class.path");
+        command.addAll(List.of("-cp", classPath, StoreWorker.class.getName()));
+        command.addAll(List.of(isCairn(product) ? "cairn" : product, directory.toString(), Integer.toString(keys), Long.toString(memoryBytes)));
         plan.cairnSettings().forEach((key, value) -> command.add(key + "=" + value));
-        return new StoreProcess(limit == null ? command : limit.wrap(command), directory.toRealPath());
+        if (NO_FALLBACK.equals(product)) {
+            command.add(ConfigKeys.SNAPSHOT_FALLBACK.name() + "=false");
+        }
+        final StoreProcess store = new StoreProcess(limit == null ? command : limit.wrap(command), directory.toRealPath());
+        try {
+            store.ask("data " + (isOrdered ? "ordered" : "scattered") + (isJson ? " json" : " random"));
+            return store;
+        } catch (final IOException ex) {
+            store.close();
+            throw ex;
+        }
     }
 
     /** As the manual advises. Keys in order fill their pages, and do not change them during a snapshot. */
@@ -265,8 +402,18 @@ public final class CapacityRun {
     }
 
     private void note(final String figure, final double value) {
-        figures.computeIfAbsent(figure, name -> new LinkedHashMap<>()).computeIfAbsent(product, name -> new ArrayList<>()).add(value);
-        results.accept(String.format(Locale.ROOT, "%s: %s: %,.0f", product, figure, value));
+        figures.computeIfAbsent(label + figure, name -> new LinkedHashMap<>()).computeIfAbsent(product, name -> new ArrayList<>()).add(value);
+        results.accept(product + ": " + label + figure + ": " + format(figure, value));
+    }
+
+    /** A value as text: two decimals for a ratio, one for microseconds, otherwise none. */
+    public static String format(final String figure, final double value) {
+        return String.format(Locale.ROOT, figure.contains(" / ") ? "%,.2f" : figure.endsWith(", us") ? "%,.1f" : "%,.0f", value);
+    }
+
+    /** What could not be measured here, a line each. */
+    public List<String> remarks() {
+        return remarks;
     }
 
     /**

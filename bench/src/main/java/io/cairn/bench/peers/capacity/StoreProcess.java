@@ -1,6 +1,5 @@
 package io.cairn.bench.peers.capacity;
 
-import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.service.StoreWorker;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
@@ -17,12 +16,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 
 /** A {@link StoreWorker} in a new JVM, and what it takes of disk and memory. One thread. */
 final class StoreProcess implements AutoCloseable {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final long SAMPLE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long SAMPLE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long TIMEOUT_HOURS = 2;
     private static final int KILLED = 137;
 
@@ -33,6 +31,7 @@ final class StoreProcess implements AutoCloseable {
     /** A suspended process would not notice the end of its input. */
     private final Thread killer;
     private boolean isSampling;
+    private boolean isSamplingMemory;
     private long sampledNs;
     private long peakDiskBytes;
     private long peakMemoryBytes;
@@ -78,7 +77,8 @@ final class StoreProcess implements AutoCloseable {
     void await(final long durationNs) throws IOException {
         final long startNs = System.nanoTime();
         while (System.nanoTime() - startNs < durationNs && process.isAlive()) {
-            LockSupport.parkNanos(Math.min(SAMPLE_NS, durationNs));
+            sample();
+            LockSupport.parkNanos(Math.min(SAMPLE_NS / 4, durationNs));
         }
         if (!process.isAlive()) {
             ask("wait");
@@ -89,8 +89,17 @@ final class StoreProcess implements AutoCloseable {
     long suspend() throws IOException {
         signal("STOP");
         final long startNs = System.nanoTime();
-        execute("sync", "-f", directory.toString());
+        sync();
         return System.nanoTime() - startNs;
+    }
+
+    /** Writes the dirty pages of the store's file system to the disk. */
+    void sync() throws IOException {
+        execute("sync", "-f", directory.toString());
+    }
+
+    Path directory() {
+        return directory;
     }
 
     void resume() throws IOException {
@@ -112,20 +121,33 @@ final class StoreProcess implements AutoCloseable {
         }
     }
 
-    /** From now on, the peaks of disk and memory are looked for during commands. */
+    /** From now on, the peak of the disk is looked for during commands and waits. An earlier peak is forgotten. */
     void watch() {
+        peakDiskBytes = 0;
         isSampling = true;
         sampledNs = System.nanoTime();
+    }
+
+    /** The same, and the peaks of memory too. */
+    void watchWithMemory() {
+        isSamplingMemory = true;
+        watch();
+    }
+
+    void unwatch() {
+        isSampling = false;
     }
 
     private void sample() {
         if (isSampling && System.nanoTime() - sampledNs >= SAMPLE_NS) {
             try {
                 diskBytes();
-                memoryBytes();
-                stateBytes();
+                if (isSamplingMemory) {
+                    memoryBytes();
+                    stateBytes();
+                }
             } catch (final IOException | UncheckedIOException ignore) {
-                // A file was deleted while it was counted: the next sample will do.
+                // The process has ended, which the caller notices.
             }
             sampledNs = System.nanoTime();
         }
@@ -157,24 +179,11 @@ final class StoreProcess implements AutoCloseable {
         }
     }
 
-    /** Includes files that are deleted but still open. They are counted first, or a file that is deleted meanwhile would count twice. */
+    /** Includes files that are deleted but still open. */
     long diskBytes() throws IOException {
-        long bytes;
-        try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
-            bytes = descriptors.map(this::deletedFile).distinct().mapToLong(DeletedFile::bytes).sum();
-        }
-        bytes += Footprint.diskBytes(directory);
+        final long bytes = DiskUsage.bytes(directory, process.pid());
         peakDiskBytes = Math.max(peakDiskBytes, bytes);
         return bytes;
-    }
-
-    private DeletedFile deletedFile(final Path descriptor) {
-        try {
-            final String name = Files.readSymbolicLink(descriptor).toString();
-            return new DeletedFile(name, name.startsWith(directory.toString()) && name.endsWith(" (deleted)") ? Files.size(descriptor) : 0);
-        } catch (final IOException closedMeanwhile) {
-            return new DeletedFile("", 0);
-        }
     }
 
     /** Anonymous resident memory of the whole JVM; the page cache is not in it. */
@@ -194,8 +203,5 @@ final class StoreProcess implements AutoCloseable {
         } catch (final IllegalStateException ignore) {
             // The JVM is shutting down already.
         }
-    }
-
-    private record DeletedFile(String name, long bytes) {
     }
 }

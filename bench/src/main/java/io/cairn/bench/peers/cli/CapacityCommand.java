@@ -7,6 +7,7 @@ import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.cli.Failures;
 import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.cli.Progress;
+import io.cairn.bench.peers.capacity.Baseline;
 import io.cairn.bench.peers.capacity.CapacityPlan;
 import io.cairn.bench.peers.capacity.CapacityRun;
 import io.cairn.bench.peers.service.StoreWorker;
@@ -28,47 +29,70 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /**
- * {@code cairn-bench capacity}: restart time, disk, memory and data larger than memory, beside RocksDB and LMDB.
+ * {@code cairn-bench capacity}: restart time, disk, bytes written, memory and data larger than memory, beside RocksDB and LMDB.
  */
 @Command(
     name = "capacity",
     description = {
-        "Measures restart time, disk and memory use, and data larger than memory, beside RocksDB and LMDB. Each store runs in a new JVM with "
-            + "a heap of 128 MiB (more from 2 GiB of data on), without fsync, on the data of the service workload (360 bytes a "
+        "Measures restart time, disk and memory use, bytes written, and data larger than memory, beside RocksDB (LZ4) and LMDB. Each store runs "
+            + "in a new JVM with a heap of 128 MiB (more from 2 GiB of data on), without fsync, on the data of the service workload (360 bytes a "
             + "row), loaded in batches of 200.",
-        "Rows: open (launch to first get, after a clean close and after SIGKILL), space (peak disk and memory during overwrites, and after "
-            + "deleting 90 %%), memory (load, gets and a mix under a memory limit), large (Cairn only: load in key order, open, verify and back "
-            + "up under that limit). Minutes each."
+        "Rows: open (launch to first get, after a clean close and after SIGKILL), restart (the same after SIGKILL at the end of a load), "
+            + "compacted (disk of a new store, and after a load and a compaction), space (peak disk and memory during overwrites, and after "
+            + "deleting 90 %%), steady (bytes written, peak disk and latency of overwrites at a fixed rate), speed (open, gets and sustained puts), "
+            + "load (random load and gets under a memory limit), memory (the same, then Zipfian gets and a mix), large (Cairn only: load in key "
+            + "order, open, verify and back up under that limit). Minutes each."
     })
 final class CapacityCommand implements Callable<Integer> {
     private static final long KEYS_MAX = 1_000_000_000;
     private static final long MEMORY_MIN = 256 << 20;
     private static final int COUNT_MAX = 1_000;
+    private static final List<String> VALUES = List.of("random", "json");
 
     @Spec
     private CommandSpec spec;
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "open,space,memory",
-        description = "Some of open, space, memory and large (default: ${DEFAULT-VALUE}).")
+        description = "Some of open, restart, compacted, space, steady, speed, load, memory and large (default: ${DEFAULT-VALUE}).")
     private List<String> rows;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",", defaultValue = "cairn,rocksdb,lmdb",
-        description = "Measure only these products (default: ${DEFAULT-VALUE}).")
+        description = "Measure only these products; no-fallback is Cairn with snapshot.fallback=false (default: ${DEFAULT-VALUE}).")
     private List<String> products;
 
+    @Option(names = "--baseline", paramLabel = "CLASSPATH",
+        description = "Class path of another build of Cairn, such as 'old/lib/*'. It takes turns with the others as the product baseline.")
+    private String baseline;
+
+    @Option(names = "--values", paramLabel = "KIND", split = ",", defaultValue = "random",
+        description = "random (incompressible), json (order records), or both (default: ${DEFAULT-VALUE}).")
+    private List<String> values;
+
     @Option(names = "--keys", paramLabel = "N", defaultValue = "1m", converter = Converters.Count.class,
-        description = "open, space: keys in the store (default: ${DEFAULT-VALUE}).")
+        description = "Keys in the store, in the rows without a memory limit (default: ${DEFAULT-VALUE}).")
     private long keys;
 
     @Option(names = "--rate", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,
-        description = "open: puts per second before the kill (default: ${DEFAULT-VALUE}).")
+        description = "open, steady: puts per second (default: ${DEFAULT-VALUE}).")
     private long rate;
 
     @Option(names = "--kill-after", paramLabel = "TIME", defaultValue = "30s", converter = Converters.DurationNs.class,
-        description = "open: time of those puts; several runs are killed between half of it and all (default: ${DEFAULT-VALUE}).")
+        description = "open: time of the puts before the kill; several runs are killed between half of it and all (default: ${DEFAULT-VALUE}).")
     private long steadyNs;
+
+    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "60s", converter = Converters.DurationNs.class,
+        description = "steady: time of the puts between the load and the recorded ones (default: ${DEFAULT-VALUE}).")
+    private long warmUpNs;
+
+    @Option(names = "--sustain", paramLabel = "TIME", converter = Converters.DurationNs.class,
+        description = "steady, speed: time of the recorded puts (default: 5min for steady, 30s for speed).")
+    private long sustainNs;
+
+    @Option(names = "--no-gets", description = "load: stop after the load, without the compaction and the gets.")
+    private boolean isLoadOnly;
 
     @Option(names = "--overwrites", paramLabel = "N", defaultValue = "10",
         description = "space: how often every key is overwritten (default: ${DEFAULT-VALUE}).")
@@ -79,27 +103,28 @@ final class CapacityCommand implements Callable<Integer> {
     private long idleNs;
 
     @Option(names = "--size", paramLabel = "SIZE", defaultValue = "2g", converter = Converters.SizeBytes.class,
-        description = "memory, large: keys and values to load (default: ${DEFAULT-VALUE}).")
+        description = "load, memory, large: keys and values to load (default: ${DEFAULT-VALUE}).")
     private long sizeBytes;
 
     @Option(names = "--memory", paramLabel = "SIZE", defaultValue = "1g", converter = Converters.SizeBytes.class,
-        description = "memory, large: limit of the store's control group, page cache included (default: ${DEFAULT-VALUE}).")
+        description = "load, memory, large: limit of the store's control group, page cache included (default: ${DEFAULT-VALUE}).")
     private long memoryBytes;
 
-    @Option(names = "--no-cgroup", description = "memory, large: make no control group, because this command already runs under a limit.")
+    @Option(names = "--no-cgroup", description = "load, memory, large: make no control group, because this command already runs under a limit.")
     private boolean isLimitedAlready;
 
-    @Option(names = "--threads", paramLabel = "N", defaultValue = "4", description = "memory: threads that get and put (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--threads", paramLabel = "N", defaultValue = "4",
+        description = "speed, load, memory: threads that get and put (default: ${DEFAULT-VALUE}).")
     private int threads;
 
     @Option(names = "--duration", paramLabel = "TIME", defaultValue = "6s", converter = Converters.DurationNs.class,
-        description = "memory: time of each recorded phase, after twice as long a warm-up; the mix is then sustained for 40 times as long "
-            + "(default: ${DEFAULT-VALUE}).")
+        description = "load, memory: time of each recorded phase, after twice as long a warm-up; the mix is then sustained for 40 times as long. "
+            + "speed: time of the gets; gets and puts warm up for half as long (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
     @Option(names = "--load-limit", paramLabel = "TIME", defaultValue = "30min", converter = Converters.DurationNs.class,
-        description = "memory: cut off the load of RocksDB or LMDB after this time, report its rate and share so far, and skip its other phases "
-            + "(default: ${DEFAULT-VALUE}).")
+        description = "load, memory: cut off the load of RocksDB or LMDB after this time, report its rate and share so far, and skip its other "
+            + "phases (default: ${DEFAULT-VALUE}).")
     private long loadLimitNs;
 
     @Option(names = "--runs", paramLabel = "N", defaultValue = "1",
@@ -128,13 +153,16 @@ final class CapacityCommand implements Callable<Integer> {
             });
             try {
                 for (final String row : CapacityRun.ROWS.stream().filter(rows::contains).toList()) {
-                    run.run(row, products.stream().distinct().toList());
+                    final List<String> kinds = values.stream().distinct().toList();
+                    for (final String kind : kinds) {
+                        run.run(row, columns(), kind, kinds.size() > 1);
+                    }
                 }
             } finally {
                 progress.done();
                 report(run, directory);
             }
-            run.failures().stream().filter(failure -> failure.startsWith("cairn ")).findFirst().ifPresent(failure -> {
+            run.failures().stream().filter(failure -> CapacityRun.isCairn(failure.split(" ")[0])).findFirst().ifPresent(failure -> {
                 throw new BenchException(failure);
             });
             return 0;
@@ -146,8 +174,14 @@ final class CapacityCommand implements Callable<Integer> {
     private CapacityPlan plan() {
         rows.forEach(row -> require(CapacityRun.ROWS.contains(row), "--rows " + row + ": there are " + String.join(", ", CapacityRun.ROWS)));
         products.forEach(name ->
-            require(StoreWorker.PRODUCTS.contains(name), "--only " + name + ": there are " + String.join(", ", StoreWorker.PRODUCTS)));
-        require(!rows.contains("large") || products.contains("cairn"), "--rows large measures only Cairn: add it to --only");
+            require(CapacityRun.PRODUCTS.contains(name), "--only " + name + ": there are " + String.join(", ", CapacityRun.PRODUCTS)));
+        require(!rows.containsAll(List.of("load", "memory")), "--rows load,memory: memory includes load, so give one of them");
+        values.forEach(kind -> require(VALUES.contains(kind), "--values " + kind + ": there are " + String.join(", ", VALUES)));
+        require(baseline != null || !products.contains(CapacityRun.BASELINE), "--only baseline: give its class path with --baseline");
+        if (baseline != null) {
+            Baseline.missingClasses(baseline).forEach(name -> require(false, "--baseline has no " + name + ": give the whole class path of a build"));
+        }
+        require(!rows.contains("large") || columns().stream().anyMatch(CapacityRun::isCairn), "--rows large measures only Cairn: add it to --only");
         require(keys <= KEYS_MAX, "--keys " + keys + " is more than 1,000,000,000");
         require(sizeBytes >= StoreWorker.ENTRY_BYTES && sizeBytes <= 256L << 30, "--size " + sizeBytes + " is not between one row and 256g");
         require(memoryBytes >= MEMORY_MIN, "--memory " + memoryBytes + " is less than the 256m that a JVM needs here");
@@ -161,7 +195,11 @@ final class CapacityCommand implements Callable<Integer> {
         require(!"invoker".equalsIgnoreCase(settings.get(ConfigKeys.THREADING_MODE.name())), "threading.mode=invoker serves a single thread");
         return new CapacityPlan(
             (int) keys, sizeBytes, isLimitedAlready ? 0 : memoryBytes, overwrites, idleNs, rate, steadyNs, threads, durationNs, loadLimitNs, runs,
-            settings);
+            settings, warmUpNs, sustainNs, !isLoadOnly, baseline);
+    }
+
+    private List<String> columns() {
+        return Stream.concat(products.stream(), Stream.ofNullable(baseline).map(given -> CapacityRun.BASELINE)).distinct().toList();
     }
 
     private void require(final boolean isRight, final String otherwise) {
@@ -170,18 +208,21 @@ final class CapacityCommand implements Callable<Integer> {
 
     private void report(final CapacityRun run, final DataDirectory directory) throws IOException {
         final PrintWriter out = spec.commandLine().getOut();
-        final String cell = runs == 1 ? " %10s" : " %32s";
-        final List<String> columns = products.stream().distinct().toList();
+        final String cell = runs == 1 ? " %11s" : " %34s";
+        final String head = values.size() == 1 ? "%-48s" : "%-56s";
+        final List<String> columns = columns();
+        final boolean hasRatios = baseline != null && columns.contains("cairn");
         if (!run.figures().isEmpty()) {
-            out.printf("%-48s", "");
+            out.printf(head, "");
             columns.forEach(product -> out.printf(cell, product));
-            out.println();
+            out.println(hasRatios ? "  cairn / baseline" : "");
         }
-        run.figures().forEach((figure, values) -> {
-            out.printf("%-48s", figure);
-            columns.forEach(product -> out.printf(cell, summary(values.getOrDefault(product, List.of()))));
-            out.println();
+        run.figures().forEach((figure, byProduct) -> {
+            out.printf(head, figure);
+            columns.forEach(product -> out.printf(cell, summary(figure, byProduct.get(product))));
+            out.println(hasRatios ? String.format("%18s", ratio(byProduct.get("cairn"), byProduct.get(CapacityRun.BASELINE))) : "");
         });
+        run.remarks().forEach(out::println);
         run.failures().forEach(failure -> out.println("failed: " + failure));
         if (directory.isInMemory()) {
             out.println("the data directory is in memory: its files count against the memory limit");
@@ -192,6 +233,7 @@ final class CapacityCommand implements Callable<Integer> {
             document.put("arguments", spec.root().commandLine().getParseResult().originalArgs());
             document.put("machine", MachineFacts.of(directory.path()));
             document.put("figures", run.figures());
+            document.put("remarks", run.remarks());
             document.put("failures", run.failures());
             Files.writeString(json, Json.write(document));
             out.println("written: " + json);
@@ -199,11 +241,22 @@ final class CapacityCommand implements Callable<Integer> {
         out.flush();
     }
 
-    private static String summary(final List<Double> values) {
-        if (values.isEmpty()) {
+    private static String summary(final String figure, final List<Double> runs) {
+        if (runs == null) {
             return "-";
         }
-        final Spread spread = Spread.of(values.stream().mapToDouble(Double::doubleValue));
-        return String.format(Locale.ROOT, values.size() == 1 ? "%,.0f" : "%,.0f (%,.0f to %,.0f)", spread.median(), spread.min(), spread.max());
+        final Spread spread = spread(runs);
+        final String range = " (" + CapacityRun.format(figure, spread.min()) + " to " + CapacityRun.format(figure, spread.max()) + ")";
+        return CapacityRun.format(figure, spread.median()) + (runs.size() == 1 ? "" : range);
+    }
+
+    /** Of the medians. */
+    private static String ratio(final List<Double> runs, final List<Double> baselineRuns) {
+        return runs == null || baselineRuns == null || spread(baselineRuns).median() == 0 ? "-" :
+            String.format(Locale.ROOT, "%.2f", spread(runs).median() / spread(baselineRuns).median());
+    }
+
+    private static Spread spread(final List<Double> runs) {
+        return Spread.of(runs.stream().mapToDouble(Double::doubleValue));
     }
 }

@@ -83,7 +83,7 @@ public final class ClusterServicePeer implements Peer {
     }
 
     private ServiceLoad newLoad(final PeersPlan plan, final long warmUpNs, final long durationNs) {
-        return new ServiceLoad(store, plan.keys(), KeyChooser.Distribution.UNIFORM, plan.seed(), warmUpNs, durationNs);
+        return new ServiceLoad(store, plan.keys(), KeyChooser.Distribution.UNIFORM, plan.seed(), warmUpNs, durationNs, false);
     }
 
     private static List<Result> runMixes(final ServiceLoad load) throws InterruptedException {

@@ -12,16 +12,17 @@ import java.util.stream.Stream;
 
 /**
  * Keys and values of the service workload. Keys are text of 30 to 34 bytes with shared prefixes, such as {@code tenant/2a/user/9e3779b1/profile};
- * consecutive numbers are scattered over the key space. A value is random bytes between its key's number and its own length, so that every read
- * can be checked. Each thread has its own instance.
+ * consecutive numbers are scattered over the key space. A value is random bytes between its key's number and its own length, or a JSON record
+ * with that number, so that every read can be checked. Each thread has its own instance.
  */
 final class ServiceData {
     static final int KEY_BYTES_MAX = 34;
-    static final int VALUE_BYTES_MAX = 2_500;
+    static final int VALUE_BYTES_MAX = 2_500 + JsonOrders.EXCESS_BYTES;
     /** Mean length of a key and its value. */
     static final int ENTRY_BYTES = 360;
 
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final byte[] DIGITS = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     private static final int TENANT_OFFSET = 7;
     private static final int USER_OFFSET = 15;
@@ -30,12 +31,18 @@ final class ServiceData {
 
     private final byte[][] keys = Stream.of("orders", "profile", "addresses", "last-login")
         .map(kind -> ("tenant/00/user/00000000/" + kind).getBytes(StandardCharsets.US_ASCII)).toArray(byte[][]::new);
-    private final byte[] noise = new byte[2 * VALUE_BYTES_MAX];
+    private final byte[] scratch = new byte[VALUE_BYTES_MAX];
     private final SplittableRandom random;
+    /** Null for random values. */
+    private final JsonOrders orders;
 
     ServiceData(final long seed) {
+        this(seed, false);
+    }
+
+    ServiceData(final long seed, final boolean isJson) {
         random = new SplittableRandom(seed);
-        random.nextBytes(noise);
+        orders = isJson ? new JsonOrders(random, scratch) : null;
     }
 
     /** The key, valid until the next call. It is computed because a table of keys would add cache misses to every operation. */
@@ -53,21 +60,34 @@ final class ServiceData {
         }
     }
 
-    /** A new value of a newly drawn length: 20 to 200 bytes (70 %), 200 to 800 (22 %) or 1,000 to 2,500 (8 %). */
+    /**
+     * A new value of a newly drawn length: 20 to 200 bytes (70 %), 200 to 800 (22 %) or 1,000 to 2,500 (8 %); JSON ends at the nearest field. Only
+     * the result is allocated, because the stores take arrays of the exact length.
+     */
     byte[] value(final int number) {
         final int share = random.nextInt(100);
-        final int length = share < 70 ? random.nextInt(20, 200) : share < 92 ? random.nextInt(200, 800) : random.nextInt(1_000, VALUE_BYTES_MAX);
-        final int offset = random.nextInt(VALUE_BYTES_MAX);
-        final byte[] value = Arrays.copyOfRange(noise, offset, offset + length);
-        INT.set(value, 0, number);
-        INT.set(value, length - Integer.BYTES, length);
-        return value;
+        final int length = share < 70 ? random.nextInt(20, 200) : share < 92 ? random.nextInt(200, 800) : random.nextInt(1_000, 2_500);
+        return Arrays.copyOf(scratch, orders != null ? orders.write(number, length) : writeRandom(number, length));
+    }
+
+    /** Every byte is drawn anew: slices of a shared pool would repeat within a page, and so compress. */
+    private int writeRandom(final int number, final int length) {
+        for (int offset = 0; offset < length; offset += Long.BYTES) {
+            LONG.set(scratch, offset, random.nextLong());
+        }
+        INT.set(scratch, 0, number);
+        INT.set(scratch, length - Integer.BYTES, length);
+        return length;
     }
 
     /** Throws unless the value is complete and belongs to the key. */
-    static void check(final int number, final byte[] value) {
-        if (value == null || (int) INT.get(value, 0) != number || (int) INT.get(value, value.length - Integer.BYTES) != value.length) {
+    void check(final int number, final byte[] value) {
+        if (value == null || !(orders != null ? JsonOrders.isRecordOf(number, value) : isRandomValueOf(number, value))) {
             throw new IllegalStateException("key " + number + (value == null ? " is missing" : " has a wrong value of " + value.length + " bytes"));
         }
+    }
+
+    private static boolean isRandomValueOf(final int number, final byte[] value) {
+        return (int) INT.get(value, 0) == number && (int) INT.get(value, value.length - Integer.BYTES) == value.length;
     }
 }

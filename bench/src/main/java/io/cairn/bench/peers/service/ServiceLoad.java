@@ -41,12 +41,14 @@ final class ServiceLoad {
     private final SplittableRandom seeds;
     private final long warmUpNs;
     private final long durationNs;
+    private final boolean isJson;
     /** Written by the barrier's action, which happens before any caller continues. */
     private long startNs;
 
     ServiceLoad(
         final SharedStore store, final int keys, final KeyChooser.Distribution distribution, final long seed, final long warmUpNs,
-        final long durationNs) {
+        final long durationNs, final boolean isJson) {
+        this.isJson = isJson;
         this.store = store;
         this.warmUpNs = warmUpNs;
         this.durationNs = durationNs;
@@ -147,7 +149,7 @@ final class ServiceLoad {
             this.isScanning = isScanning;
             this.putPercent = putPercent;
             random = new SplittableRandom(seed);
-            data = new ServiceData(random.nextLong());
+            data = new ServiceData(random.nextLong(), isJson);
             chooser = choosers.apply(random);
         }
 
@@ -178,9 +180,9 @@ final class ServiceLoad {
                 client.put(key, value);
             } else if (isScanning) {
                 final List<Row> rows = client.scan(key, SCAN_ROWS);
-                ServiceData.check(number, rows.isEmpty() ? null : rows.get(0).value());
+                data.check(number, rows.isEmpty() ? null : rows.get(0).value());
             } else {
-                ServiceData.check(number, client.get(key));
+                data.check(number, client.get(key));
             }
             final long afterNs = System.nanoTime();
             if (afterNs - startNs >= 0) {

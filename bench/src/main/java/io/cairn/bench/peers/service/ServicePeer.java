@@ -82,8 +82,8 @@ final class ServicePeer implements Peer {
     public List<Result> measure(final Turn turn) throws Exception {
         final PeersPlan plan = turn.plan();
         final ServiceLoad load = turn.isWarmUp() ?
-            new ServiceLoad(store, keys(turn), suite.distribution(), plan.seed(), plan.warmUpNs() / 4, 1 + plan.warmUpNs() / 4) :
-            new ServiceLoad(store, keys(turn), suite.distribution(), plan.seed(), plan.warmUpNs() / 2, plan.durationNs());
+            new ServiceLoad(store, keys(turn), suite.distribution(), plan.seed(), plan.warmUpNs() / 4, 1 + plan.warmUpNs() / 4, false) :
+            new ServiceLoad(store, keys(turn), suite.distribution(), plan.seed(), plan.warmUpNs() / 2, plan.durationNs(), false);
         boolean isSynced = suite.workloads().get(0).isSynced;
         boolean isPrepared = false;
         final Result restart = restart(turn, isSynced);
@@ -111,12 +111,13 @@ final class ServicePeer implements Peer {
     /** Times opening up to the first answer, and takes the sizes once every value has been read. */
     private Result restart(final Turn turn, final boolean isSynced) throws Exception {
         final long memoryBefore = Footprint.memoryBytes();
-        final byte[] key = new ServiceData(0).key(0);
+        final ServiceData data = new ServiceData(0);
+        final byte[] key = data.key(0);
         final Histogram time = LatencyRecorder.newHistogram();
         final long startNs = System.nanoTime();
         store.open(turn.directory(), isSynced);
         try (SharedStore.Client client = store.newClient()) {
-            ServiceData.check(0, client.get(key));
+            data.check(0, client.get(key));
             time.recordValue(Math.min(System.nanoTime() - startNs, LatencyRecorder.HIGHEST_NS));
         }
         readAll(keys(turn));

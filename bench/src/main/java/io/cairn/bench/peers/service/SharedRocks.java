@@ -3,6 +3,7 @@ package io.cairn.bench.peers.service;
 import io.cairn.bench.peers.RocksDatabase;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.CloseHelper;
+import org.rocksdb.CompressionType;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -20,13 +21,15 @@ import java.util.List;
 final class SharedRocks implements SharedStore {
     private final long stateBytes;
     private final long cacheBytesMax;
+    private final CompressionType compression;
     private RocksDatabase rocks;
 
     SharedRocks(final long stateBytes) {
-        this(stateBytes, Long.MAX_VALUE);
+        this(stateBytes, Long.MAX_VALUE, CompressionType.NO_COMPRESSION);
     }
 
-    SharedRocks(final long stateBytes, final long cacheBytesMax) {
+    SharedRocks(final long stateBytes, final long cacheBytesMax, final CompressionType compression) {
+        this.compression = compression;
         this.stateBytes = stateBytes;
         this.cacheBytesMax = cacheBytesMax;
     }
@@ -38,7 +41,7 @@ final class SharedRocks implements SharedStore {
 
     @Override
     public void open(final Path directory, final boolean isSynced) throws RocksDBException {
-        rocks = new RocksDatabase(directory, isSynced, stateBytes, cacheBytesMax);
+        rocks = new RocksDatabase(directory, isSynced, stateBytes, cacheBytesMax, compression);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
+import org.rocksdb.CompressionType;
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -17,21 +18,18 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * One store with the data of the service workload, without fsync, in a process of its own. It reads one command a line from standard input and
  * answers each with {@link #ANSWER} and a number. It ends when its input does.
  *
  * <p>Arguments: the product, the directory, the number of keys, the bytes of memory that the process may use, and Cairn's settings as KEY=VALUE.
+ *
+ * <p>It also runs on the classes of earlier releases, so it must use no API of Cairn that they lack.
  */
 public final class StoreWorker {
     /** What an answer begins with; libraries may print other lines. */
     public static final String ANSWER = "answer ";
-    /** The products, Cairn first. */
-    public static final List<String> PRODUCTS = List.of("cairn", "rocksdb", "lmdb");
     /** Mean length of a key and its value. */
     public static final int ENTRY_BYTES = ServiceData.ENTRY_BYTES;
 
@@ -43,7 +41,9 @@ public final class StoreWorker {
     private final Path directory;
     private final int keys;
     private SharedStore.Client client;
+    private SteadyWriter writer;
     private boolean isOrdered;
+    private boolean isJson;
     private long seed;
     private int loadedKeys;
 
@@ -58,7 +58,7 @@ public final class StoreWorker {
         final long stateBytes = (long) keys * ENTRY_BYTES;
         return switch (product) {
             case "cairn" -> new SharedCairn(settings);
-            case "rocksdb" -> new SharedRocks(stateBytes, memoryBytes / 3);
+            case "rocksdb" -> new SharedRocks(stateBytes, memoryBytes / 3, CompressionType.LZ4_COMPRESSION);
             default -> new SharedLmdb(stateBytes);
         };
     }
@@ -89,15 +89,21 @@ public final class StoreWorker {
         Runtime.getRuntime().halt(0);
     }
 
-    /** Loads and deletes give the live bytes, "loaded" the keys of the last load, reads the operations per second, the others their nanoseconds. */
+    /**
+     * Loads and deletes give the live bytes, "loaded" the keys of the last load, "get", "put" and "mix" the operations per second, "steady-..." the
+     * figures of the last steady writer, the others their nanoseconds.
+     */
     private long execute(final String[] words) throws Exception {
         final long startNs = System.nanoTime();
         switch (words[0]) {
-            case "ordered" -> isOrdered = true;
+            case "data" -> {
+                isOrdered = "ordered".equals(words[1]);
+                isJson = "json".equals(words[2]);
+            }
             case "create" -> open();
             case "open" -> {
                 open();
-                ServiceData.check(0, client.get(key(new ServiceData(0), 0)));
+                read(1);
             }
             case "load" -> {
                 return load(words.length > 1 ? Long.parseLong(words[1]) : Long.MAX_VALUE);
@@ -108,10 +114,23 @@ public final class StoreWorker {
             case "delete" -> {
                 return delete();
             }
-            case "get", "mix" -> {
+            case "get", "put", "mix" -> {
                 return measure(words);
             }
-            case "steady" -> putSteadily(Long.parseLong(words[1]));
+            case "read" -> read(keys);
+            case "steady" -> writer = SteadyWriter.start(store, new ServiceData(++seed, isJson), keys, Long.parseLong(words[1]), seed);
+            case "steady-stop" -> {
+                return writer.stop();
+            }
+            case "steady-puts" -> {
+                return writer.puts();
+            }
+            case "steady-bytes" -> {
+                return writer.bytes();
+            }
+            case "steady-latency" -> {
+                return writer.latencyNs(Double.parseDouble(words[1]));
+            }
             case "finish" -> {
                 store.compact();
                 store.prepareWrites();
@@ -140,7 +159,7 @@ public final class StoreWorker {
     /** Stops after the batch with which the time is up. */
     private long load(final long limitNs) throws Exception {
         final long startNs = System.nanoTime();
-        final ServiceData data = new ServiceData(++seed);
+        final ServiceData data = new ServiceData(++seed, isJson);
         final List<Row> rows = new ArrayList<>();
         long bytes = 0;
         for (int number = 0; number < keys; number++) {
@@ -160,14 +179,14 @@ public final class StoreWorker {
     }
 
     private long delete() throws Exception {
-        final ServiceData data = new ServiceData(0);
+        final ServiceData data = new ServiceData(0, isJson);
         final List<byte[]> doomed = new ArrayList<>();
         long bytes = 0;
         for (int number = 0; number < keys; number++) {
             final byte[] key = key(data, number);
             if (number % KEPT_ONE_OF == 0) {
                 final byte[] value = client.get(key);
-                ServiceData.check(number, value);
+                data.check(number, value);
                 bytes += key.length + value.length;
             } else {
                 doomed.add(key);
@@ -180,35 +199,15 @@ public final class StoreWorker {
         return bytes;
     }
 
-    /** Words: get or mix, the distribution, the threads, the time in nanoseconds, and that of the warm-up, by default half as long. */
+    /** Words: get, put or mix, the distribution, the threads, the time in nanoseconds, and that of the warm-up, by default half as long. */
     private long measure(final String[] words) throws InterruptedException {
         final long durationNs = Long.parseLong(words[3]);
         final long warmUpNs = words.length > 4 ? Long.parseLong(words[4]) : durationNs / 2;
-        final ServiceLoad load = new ServiceLoad(store, keys, KeyChooser.Distribution.parse(words[1]), ++seed, warmUpNs, durationNs);
+        final ServiceLoad load = new ServiceLoad(store, keys, KeyChooser.Distribution.parse(words[1]), ++seed, warmUpNs, durationNs, isJson);
         // Only the share of puts is taken from the workload: the store is open without fsync.
-        final List<Result> results = load.run("get".equals(words[0]) ? Workload.GET : Workload.MIX_FSYNC, Integer.parseInt(words[2]), false);
+        final Workload workload = "get".equals(words[0]) ? Workload.GET : "put".equals(words[0]) ? Workload.PUT : Workload.MIX_FSYNC;
+        final List<Result> results = load.run(workload, Integer.parseInt(words[2]), false);
         return Math.round(results.stream().mapToDouble(Result::achievedRate).sum());
-    }
-
-    /** Goes on until the process ends. */
-    private void putSteadily(final long perSecond) {
-        final Thread writer = new Thread(() -> {
-            final ServiceData data = new ServiceData(++seed);
-            final SplittableRandom random = new SplittableRandom(seed);
-            final long startNs = System.nanoTime();
-            try (SharedStore.Client own = store.newClient()) {
-                for (long count = 0; ; count++) {
-                    LockSupport.parkNanos(startNs + count * TimeUnit.SECONDS.toNanos(1) / perSecond - System.nanoTime());
-                    final int number = random.nextInt(keys);
-                    own.put(key(data, number), data.value(number));
-                }
-            } catch (final Exception ex) {
-                System.out.println(ex);
-                Runtime.getRuntime().halt(1);
-            }
-        }, "steady-writer");
-        writer.setDaemon(true);
-        writer.start();
     }
 
     /** Cairn only: every byte of the newest snapshot and its chain, then every row. */
@@ -220,9 +219,13 @@ public final class StoreWorker {
         if (!findings.isEmpty()) {
             throw new IllegalStateException(findings.get(0).toString());
         }
-        final ServiceData data = new ServiceData(0);
-        for (int number = 0; number < keys; number++) {
-            ServiceData.check(number, client.get(key(data, number)));
+        read(keys);
+    }
+
+    private void read(final int count) throws Exception {
+        final ServiceData data = new ServiceData(0, isJson);
+        for (int number = 0; number < count; number++) {
+            data.check(number, client.get(key(data, number)));
         }
     }
 }
