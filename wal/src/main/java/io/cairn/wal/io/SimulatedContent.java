@@ -4,6 +4,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.BitSet;
 import java.util.SplittableRandom;
+import java.util.zip.CRC32C;
 
 /**
  * The bytes of one simulated file, twice: as the page cache shows them and as the disk holds them. They are compared sector by sector, so that
@@ -60,6 +61,20 @@ final class SimulatedContent {
 
     void regionClosed() {
         regions--;
+    }
+
+    /** The process died: a late store through one of its mappings must not reach the file. */
+    void regionsDied() {
+        if (regions > 0) {
+            cache = grown(cache, cache.capacity());
+            regions = 0;
+        }
+    }
+
+    long fingerprint() {
+        final CRC32C crc = new CRC32C();
+        crc.update(cache.byteBuffer().slice(0, (int)size));
+        return size << Integer.SIZE | crc.getValue();
     }
 
     void resize(final long sizeBytes) {

@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import java.util.Map;
 import java.util.TreeMap;
 
 /**
@@ -30,6 +31,17 @@ final class SimulatedInode {
 
     SimulatedContent content() {
         return content;
+    }
+
+    long fingerprint() {
+        if (!isDirectory()) {
+            return content.fingerprint();
+        }
+        long hash = 0;
+        for (final Map.Entry<String, SimulatedInode> entry : entries.entrySet()) {
+            hash = (hash * 31 + entry.getKey().hashCode()) * 0x9E37_79B9_7F4A_7C15L + entry.getValue().fingerprint();
+        }
+        return hash;
     }
 
     TreeMap<String, SimulatedInode> entries() {

@@ -199,6 +199,16 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
+     * A hash of the names, lengths and bytes of a file or of everything below a directory.
+     *
+     * @param path that exists.
+     * @return equal for equal contents of the page cache.
+     */
+    public long fingerprint(final Path path) {
+        return tree.find(path).fingerprint();
+    }
+
+    /**
      * A byte of a file.
      *
      * @param path   of the file.
@@ -330,6 +340,20 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     public SimulatedStorageIo afterProcessCrash() {
         final SimulatedStorageIo after = successor();
         after.tree = tree.copy();
+        return after;
+    }
+
+    /**
+     * As {@link #afterProcessCrash()} followed by {@link #close()}, but moves the files instead of copying them.
+     *
+     * @return another disk with no handles, no faults, the same boot id.
+     */
+    public SimulatedStorageIo handOverAfterProcessCrash() {
+        final SimulatedStorageIo after = successor();
+        tree.forEachContent(SimulatedContent::regionsDied);
+        after.tree = tree;
+        tree = new SimulatedTree();
+        life++;
         return after;
     }
 

@@ -7,6 +7,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * The directories of a simulated disk and the changes of their entries that the disk does not hold yet, in order.
@@ -74,7 +75,12 @@ final class SimulatedTree {
     }
 
     void giveBack() {
-        giveBack(root, new IdentityHashMap<>());
+        forEachContent(SimulatedContent::giveBack);
+    }
+
+    /** Once for each file that the process or the disk has an entry of. */
+    void forEachContent(final Consumer<SimulatedContent> action) {
+        forEachContent(root, action, new IdentityHashMap<>());
     }
 
     void collect(final List<Path> paths) {
@@ -199,16 +205,16 @@ final class SimulatedTree {
         return after;
     }
 
-    private static void giveBack(final SimulatedInode inode, final Map<SimulatedInode, Boolean> seen) {
+    private static void forEachContent(final SimulatedInode inode, final Consumer<SimulatedContent> action, final Map<SimulatedInode, Boolean> seen) {
         if (seen.put(inode, Boolean.TRUE) != null) {
             return;
         }
         if (!inode.isDirectory()) {
-            inode.content().giveBack();
+            action.accept(inode.content());
             return;
         }
-        inode.entries().values().forEach(child -> giveBack(child, seen));
-        inode.durableEntries().values().forEach(child -> giveBack(child, seen));
+        inode.entries().values().forEach(child -> forEachContent(child, action, seen));
+        inode.durableEntries().values().forEach(child -> forEachContent(child, action, seen));
     }
 
     private static long usedBytes(final SimulatedInode inode, final Map<SimulatedInode, Boolean> seen) {

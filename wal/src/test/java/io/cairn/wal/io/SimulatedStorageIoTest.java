@@ -190,6 +190,25 @@ final class SimulatedStorageIoTest {
     }
 
     @Test
+    void shouldHandOverItsFilesWithoutTheLateStoresOfTheDeadProcess() {
+        final MappedRegion region = created(4096, (byte)0).map(0, 4096, true);
+        final UnsafeBuffer mapped = region.buffer();
+        final long empty = io.fingerprint(FILE.getParent());
+        mapped.putByte(64, (byte)1);
+        final long stored = io.fingerprint(FILE.getParent());
+        assertNotEquals(empty, stored);
+
+        try (SimulatedStorageIo after = io.handOverAfterProcessCrash()) {
+            mapped.putByte(64, (byte)2);
+
+            assertThrows(IllegalStateException.class, region::buffer);
+            assertEquals(stored, after.fingerprint(FILE.getParent()));
+            assertEquals(1, after.unforced());
+            after.open(FILE, OpenMode.READ_WRITE).allocate(8192);
+        }
+    }
+
+    @Test
     void shouldTearStoresWhenTheProcessDiesAmidThem() {
         final StorageFile file = created(4096, (byte)0);
         final MappedRegion region = file.map(0, 4096, true);

@@ -114,7 +114,7 @@ public final class Pipeline implements AutoCloseable {
         sequencerWakeup = threading.sequencerWakeup();
         combinerLock = threading.combinerLock();
         final MemberCore core = MemberCore.start(member, storage, nanoClock.nanoTime());
-        path = newPath();
+        path = newPath(settings.hooks().pendingCommandsMax(PENDING_MAX));
         applierRequests = new ApplierRequests(threading.applierWakeup());
         final SyncerRequests syncerRequests = new SyncerRequests(threading.syncerWakeup());
         snapshotter = new SnapshotterAgent(
@@ -133,7 +133,7 @@ public final class Pipeline implements AutoCloseable {
         lent = threads.lent();
     }
 
-    private CommandPath newPath() {
+    private CommandPath newPath(final int pendingMax) {
         final int ingressBytes = (int)configuration.sizeBytes(ConfigKeys.INGRESS_RING_SIZE);
         final int replyBytes = (int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         final PageArena arena = storage.state().tables().arena();
@@ -145,7 +145,7 @@ public final class Pipeline implements AutoCloseable {
             new ManyToOneRingBuffer(newRingMemory(ingressBytes)),
             member.remoteClients() == null ? null : member.remoteClients().open(clients, reports.counts()),
             new OneToOneRingBuffer(newRingMemory(ingressBytes)),
-            new PendingCommands(PENDING_MAX),
+            new PendingCommands(pendingMax),
             new StateAdmission(arena, StateAdmission.headroomFor(admittedPages), arena.pagesMax() - admittedPages),
             clients,
             positions);

@@ -215,7 +215,7 @@ final class BackupChecker {
     }
 
     private long epochMs() {
-        return SimulatedMember.EPOCH_MS + TimeUnit.NANOSECONDS.toMillis(host.simulatedNs());
+        return MemberClocks.EPOCH_MS + TimeUnit.NANOSECONDS.toMillis(host.simulatedNs());
     }
 
     private void pause(final SimulatedMember member, final StorageEngine engine, final long deadlineNs) {

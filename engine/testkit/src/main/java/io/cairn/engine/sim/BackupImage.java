@@ -36,7 +36,7 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
 
     /** Restores onto the empty disk of a member, and makes that the only member of a new cluster. */
     void restoreTo(final SimulatedMember member, final SplittableRandom random) {
-        final Backup backup = EngineAccess.backup(disk, DIRECTORY, member::epochMs, () -> random.nextLong(1, Long.MAX_VALUE));
+        final Backup backup = EngineAccess.backup(disk, DIRECTORY, member.clocks()::epochMs, () -> random.nextLong(1, Long.MAX_VALUE));
         try {
             if (untilIndex == NEWEST) {
                 backup.restore(member.newContext(), null);
@@ -79,7 +79,7 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
         try (LogCursor last = log.newCursor()) {
             last.seek(log.lastIndex());
             last.next();
-            final long aheadMs = last.timestampMs() - member.epochMs() - offsetMs;
+            final long aheadMs = last.timestampMs() - member.clocks().epochMs() - offsetMs;
             if (aheadMs < -LATE_MAX_MS || aheadMs > EARLY_MAX_MS) {
                 throw new AssertionError("log time after a restore: it differs by " + aheadMs + " ms from that of the backup plus its age");
             }

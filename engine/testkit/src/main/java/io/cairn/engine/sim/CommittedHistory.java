@@ -29,7 +29,11 @@ final class CommittedHistory implements ChangeStream.Handler {
     public void onChange(
         final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
         long hash = term * 0x9E37_79B9_7F4A_7C15L + timestampMs;
-        for (int i = 0; i < length; i++) {
+        int i = 0;
+        for (; i + Long.BYTES <= length; i += Long.BYTES) {
+            hash = Long.rotateLeft((hash ^ command.getLong(offset + i)) * 0x9E37_79B9_7F4A_7C15L, Integer.SIZE);
+        }
+        for (; i < length; i++) {
             hash = (hash ^ command.getByte(offset + i)) * 0x100_0000_01B3L;
         }
         hash = hash == MISSING ? 0 : hash;

@@ -81,7 +81,7 @@ final class FaultSchedule {
             clockAtNs = next(mix.clockMeanNs());
             if (cluster.beginFault()) {
                 final long byMs = Math.max(1, mix.clocks().wallStep());
-                any().stepClock(random.current().nextLong(-byMs, byMs));
+                any().clocks().step(random.current().nextLong(-byMs, byMs));
             }
         }
         if (timeline.nowNs() >= diskAtNs) {

@@ -85,7 +85,7 @@ final class LogTimeJudge {
             final double heardOffsetMs = status.term() != term && entry.seek(WriteAheadLog.index(heard)) && entry.next() ?
                 logMs(entry) - heardMs : offsetMs;
             if (entry.seek(log.lastIndex()) && entry.next()) {
-                judge(id, status.term(), logMs(entry), realMs, (double)member.nanoTime() / NS_PER_MS, Math.min(offsetMs, heardOffsetMs));
+                judge(id, status.term(), logMs(entry), realMs, (double)member.clocks().nanoTime() / NS_PER_MS, Math.min(offsetMs, heardOffsetMs));
                 isKept |= isCommitted;
             }
         }
@@ -102,7 +102,7 @@ final class LogTimeJudge {
     }
 
     private static double logMs(final LogCursor entry) {
-        return entry.timestampMs() - SimulatedMember.EPOCH_MS;
+        return entry.timestampMs() - MemberClocks.EPOCH_MS;
     }
 
     /** @param heardOffsetMs log time less real time of the last entry that a new leader had heard, when that arrived. */
@@ -134,7 +134,7 @@ final class LogTimeJudge {
 
     /** @return what log time is now, as far as anybody said. */
     long nowMs(final long nowNs) {
-        return SimulatedMember.EPOCH_MS + Math.round(offsetMs + (double)nowNs / NS_PER_MS);
+        return MemberClocks.EPOCH_MS + Math.round(offsetMs + (double)nowNs / NS_PER_MS);
     }
 
     /**

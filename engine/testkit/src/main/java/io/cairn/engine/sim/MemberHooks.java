@@ -10,6 +10,7 @@ final class MemberHooks implements NanoClock, SimulationHooks {
     static final int SYNCER = 1 << 2;
     static final int SNAPSHOTTER = 1 << 4;
     static final int ALL_THAT_WRITE = SYNCER | 1 << 3 | SNAPSHOTTER;
+    private static final int PENDING_COMMANDS_MAX = 2_048;
 
     private final NanoClock clock;
     private final int thresholdDivisor;
@@ -41,6 +42,11 @@ final class MemberHooks implements NanoClock, SimulationHooks {
     @Override
     public long nanoTime() {
         return clock.nanoTime();
+    }
+
+    @Override
+    public int pendingCommandsMax(final int count) {
+        return PENDING_COMMANDS_MAX;
     }
 
     @Override

@@ -15,7 +15,7 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
     long next(final SplittableRandom random, final IntSupplier leader) {
         long durationNs = 0;
         network.mend();
-        members.forEach(SimulatedMember::usualClock);
+        members.forEach(member -> member.clocks().runAsUsual());
         final int count = members.size();
         switch (random.nextInt(8)) {
             case 0 -> events.accept("all links are mended");
@@ -36,7 +36,7 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
                     network.cut(other, id, other != id && (ways & 2) != 0);
                 }
                 if (mix.isClockDrifting() && random.nextBoolean()) {
-                    members.get(id).slowClock();
+                    members.get(id).clocks().runSlowly();
                 }
                 coverage.add(Coverage.Event.LEADER_CUT_OFF);
                 events.accept("member " + id + " is cut off, ways " + ways);

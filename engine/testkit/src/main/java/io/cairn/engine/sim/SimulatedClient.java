@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * One client with one operation under way: looks for the leader, opens or resumes its session, asks, asks again with the same serial when the answer
@@ -160,10 +161,10 @@ final class SimulatedClient implements ReplyHandler {
     }
 
     /** One step: connect, ask, or look for an answer. */
-    void step(final List<StorageEngine> engines) {
+    void step(final Supplier<List<StorageEngine>> engines) {
         if (link == null) {
-            if (!engines.isEmpty() && (!isStopped || isBusy)) {
-                connect(engines);
+            if (!isStopped || isBusy) {
+                connect(engines.get());
             }
         } else if (awaited != NONE) {
             awaitAnswer();
@@ -179,6 +180,9 @@ final class SimulatedClient implements ReplyHandler {
     }
 
     private void connect(final List<StorageEngine> engines) {
+        if (engines.isEmpty()) {
+            return;
+        }
         StorageEngine chosen = engines.get(random.nextInt(engines.size()));
         if (random.nextInt(100) >= strayPercent) {
             // There may be more than one that takes itself for the leader.

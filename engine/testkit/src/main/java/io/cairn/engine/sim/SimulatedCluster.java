@@ -6,6 +6,7 @@ import io.cairn.engine.raft.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 
 /**
  * The members of one cluster with their network and clients, run one step at a time. A restore replaces the cluster and keeps the clients.
@@ -37,6 +38,7 @@ final class SimulatedCluster implements FaultInjector.Host {
     private final List<SimulatedMember> members;
     private final List<SimulatedClient> clients;
     private final List<StorageEngine> engines = new ArrayList<>();
+    private final Supplier<List<StorageEngine>> serving = this::servingEngines;
     private final CommittedHistory committed = new CommittedHistory();
     private final SimulatedNetwork network;
     private final LogTimeJudge logTime;
@@ -159,6 +161,29 @@ final class SimulatedCluster implements FaultInjector.Host {
     }
 
     private void stepClient(final SimulatedClient client) {
+        final int driven = memberOf(client.linkedTo());
+        if (driven >= 0 && !members.get(driven).isAwake()) {
+            // Its calls would drive a member of which nothing runs.
+            return;
+        }
+        final long before = client.acknowledgedCount();
+        if (driven >= 0) {
+            members.get(driven).errors().productRuns(true);
+        }
+        client.step(serving);
+        if (driven >= 0) {
+            members.get(driven).errors().productRuns(false);
+        }
+        if (driven >= 0 && members.get(driven).isUp()) {
+            onWork(driven);
+        }
+        timeline.record(client.acknowledgedCount() - before);
+        if (client.acknowledgedCount() > before) {
+            injector.onAnswered();
+        }
+    }
+
+    private List<StorageEngine> servingEngines() {
         engines.clear();
         int leaders = 0;
         for (final SimulatedMember member : members) {
@@ -170,26 +195,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         if (leaders > 1) {
             coverage.add(Coverage.Event.TWO_LEADERS);
         }
-        final int driven = memberOf(client.linkedTo());
-        if (driven >= 0 && !members.get(driven).isAwake()) {
-            // Its calls would drive a member of which nothing runs.
-            return;
-        }
-        final long before = client.acknowledgedCount();
-        if (driven >= 0) {
-            members.get(driven).errors().productRuns(true);
-        }
-        client.step(engines);
-        if (driven >= 0) {
-            members.get(driven).errors().productRuns(false);
-        }
-        if (driven >= 0 && members.get(driven).isUp()) {
-            onWork(driven);
-        }
-        timeline.record(client.acknowledgedCount() - before);
-        if (client.acknowledgedCount() > before) {
-            injector.onAnswered();
-        }
+        return engines;
     }
 
     private int memberOf(final StorageEngine engine) {
@@ -239,7 +245,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         network.heal();
         for (int id = 0; id < members.size(); id++) {
             members.get(id).wake();
-            members.get(id).steadyClock();
+            members.get(id).clocks().runSteadily();
             members.get(id).healDisk();
             restartNs[id] = timeline.nowNs();
         }

@@ -10,10 +10,6 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotFinding;
-import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.SimulatedCrash;
@@ -32,17 +28,10 @@ import java.util.function.LongSupplier;
 final class SimulatedMember {
     private static final Path DATA = Path.of("/data");
     private static final Path SNAPSHOTS = DATA.resolve("snapshots");
-    /** The right time when a simulation begins. */
-    static final long EPOCH_MS = 1_700_000_000_000L;
-    private static final long NS_PER_MS = 1_000_000L;
     private static final int MIDWAY_OPERATIONS_MAX = 40;
     private static final int QUICK_READER_MASK = 15;
     private static final int SLOW_READER_MASK = 4_095;
-    private static final double SLOW_RATE = 0.1;
     private static final int RENAME = 2;
-    private static final long DAY_MS = 86_400_000L;
-    /** What a member does not write down again. */
-    private static final long KEPT_MS = 250;
     private static final long CAPACITY_BYTES = 1L << 40;
 
     private final int id;
@@ -53,19 +42,16 @@ final class SimulatedMember {
     private final Coverage coverage;
     private final MachineUnderTest machine;
     private final DrawnSettings settings;
+    private final MemberClocks clocks;
     private final MemberHooks hooks;
+    private final SnapshotChecker snapshots;
     private final PassingErrors errors;
     private SimulatedStorageIo disk;
     private FaultPlan diskFault = FaultPlan.NONE;
-    private long mergedCount;
     private StorageEngine engine;
     private ChangeStream stream;
     private long wakeNs;
-    private double ownRate = 1;
-    private double rate = 1;
-    private long nanoBase;
-    private long rateBaseNs;
-    private long epochOffsetMs;
+    private boolean wasRebuilding;
     private boolean mayFail;
     private boolean hasFailed;
     private boolean takesPower;
@@ -74,14 +60,11 @@ final class SimulatedMember {
     private boolean isFull;
     private boolean isRecovered;
     private boolean mayForget;
-    private boolean isClockStanding;
     private final int followMask;
     /** Nothing befell this disk but one bit in its log, so what was promised can be told. */
     private boolean isProvable = true;
     private int bitsFlipped;
     private int diskCount;
-    private long standingMs;
-    private final double wallRate;
 
     SimulatedMember(
         final int id,
@@ -99,26 +82,12 @@ final class SimulatedMember {
         this.coverage = coverage;
         this.machine = machine;
         settings = DrawnSettings.of(mix);
-        hooks = new MemberHooks(this::nanoTime, settings.thresholdDivisor(), coverage);
         errors = new PassingErrors(clock, coverage);
         use(newDisk(random.nextLong()));
-        if (mix.isClockDrifting()) {
-            ownRate = Math.exp(3 * random.nextDouble() - 2);
-            rate = ownRate;
-        }
-        epochOffsetMs = anyOf(mix.clocks().wallSpread());
-        wallRate = 1 + mix.clocks().wallDrift() * (2 * random.nextDouble() - 1);
-        if (Math.abs(epochOffsetMs) > DAY_MS) {
-            coverage.add(Coverage.Event.CLOCKS_DAYS_APART);
-        }
-        if (wallRate != 1) {
-            coverage.add(Coverage.Event.WALL_CLOCK_DRIFT);
-        }
+        clocks = new MemberClocks(id, mix, random, clock, coverage);
+        hooks = new MemberHooks(clocks, settings.thresholdDivisor(), coverage);
+        snapshots = new SnapshotChecker(id, SNAPSHOTS);
         followMask = random.nextInt(4) == 0 ? SLOW_READER_MASK : QUICK_READER_MASK;
-        if ((mix.standing() & 1L << id) != 0) {
-            isClockStanding = true;
-            coverage.add(Coverage.Event.WALL_CLOCK_STANDS);
-        }
     }
 
     private static SimulatedStorageIo newDisk(final long seed) {
@@ -133,6 +102,15 @@ final class SimulatedMember {
         });
     }
 
+    MemberClocks clocks() {
+        return clocks;
+    }
+
+    /** See {@link MemberClocks#setBack}. */
+    boolean setClockBack(final long logTimeMs) {
+        return clocks.setBack(new ClockFile(disk, DATA), logTimeMs);
+    }
+
     MemberHooks hooks() {
         return hooks;
     }
@@ -145,10 +123,6 @@ final class SimulatedMember {
         return errors;
     }
 
-    private long anyOf(final long maxMs) {
-        return maxMs == 0 ? 0 : random.nextLong(-maxMs, maxMs);
-    }
-
     /** @return whether its last death made it forget what it had acknowledged, as its level of durability allows. */
     boolean mayForget() {
         return mayForget;
@@ -159,8 +133,10 @@ final class SimulatedMember {
         return mix.isWeak(id);
     }
 
-    private void countRepairs() {
+    /** Reads the counters of an engine that is about to end. */
+    private void readCounters() {
         if (engine != null) {
+            wasRebuilding = false;
             coverage.add(Coverage.Event.RECORDS_REPAIRED, engine.repairedRecords());
             coverage.add(Coverage.Event.PAGE_EVICTED, EngineAccess.evictionCount(engine));
             coverage.add(Coverage.Event.PAGE_EVICTED_BY_2Q, EngineAccess.probationEvictionCount(engine));
@@ -233,54 +209,6 @@ final class SimulatedMember {
         wakeNs = 0;
     }
 
-    /** The wall clock steps; the monotonic one does not. */
-    void stepClock(final long byMs) {
-        epochOffsetMs += byMs;
-        coverage.add(Math.abs(byMs) > DAY_MS ? Coverage.Event.CLOCK_STEP_OF_DAYS : Coverage.Event.CLOCK_STEP);
-    }
-
-    /**
-     * It is about to start. A wall clock that was set while its member was off, or in the moment before it died, makes it wrong about log time by as
-     * much: that is the one thing which the bound does not promise, so the clock shows again what it showed when the member wrote it down.
-     *
-     * @return false when the member did not write it down, since its disk refused: it cannot know how long it was off.
-     */
-    boolean setClockBack(final long logTimeMs) {
-        final long keptMs = new ClockFile(disk, DATA).read();
-        if (keptMs != ClockFile.UNKNOWN) {
-            final long wrongMs = epochMs() + keptMs - logTimeMs;
-            if (Math.abs(wrongMs) > KEPT_MS) {
-                epochOffsetMs -= wrongMs;
-                coverage.add(Coverage.Event.CLOCK_SET_BACK_WHILE_OFF);
-            }
-        }
-        return keptMs != ClockFile.UNKNOWN;
-    }
-
-    void steadyClock() {
-        runClockAt(1);
-    }
-
-    /** Its monotonic clock hardly moves: what it takes for a moment is long for others. */
-    void slowClock() {
-        runClockAt(ownRate * SLOW_RATE);
-        coverage.add(Coverage.Event.CLOCK_NEARLY_STOPS);
-    }
-
-    /** As it ran at first. */
-    void usualClock() {
-        if (rate != ownRate) {
-            runClockAt(ownRate);
-        }
-    }
-
-    private void runClockAt(final double newRate) {
-        final long nowNs = clock.getAsLong();
-        nanoBase = nanoTime();
-        rateBaseNs = nowNs;
-        rate = newRate;
-    }
-
     /** @return true at a step in which whoever reads its change stream looks at it. */
     boolean isRead(final long step) {
         return (step & followMask) == 0;
@@ -294,17 +222,6 @@ final class SimulatedMember {
     /** @return number of its disk, which grows where it gets another one. */
     int diskCount() {
         return diskCount;
-    }
-
-    long nanoTime() {
-        return nanoBase + (long)((clock.getAsLong() - rateBaseNs) * rate);
-    }
-
-    long epochMs() {
-        if (!isClockStanding) {
-            standingMs = EPOCH_MS + (long)(clock.getAsLong() * wallRate / NS_PER_MS);
-        }
-        return epochOffsetMs + Math.max(EPOCH_MS, standingMs);
     }
 
     /** What befell the disk while the member was down. Before it is asked what it holds. */
@@ -347,7 +264,7 @@ final class SimulatedMember {
             .dataDirectory(DATA)
             .storageIo(disk)
             .handDriven(random.nextLong(), mix.bounds().slowAgent())
-            .clocks(this::epochMs, hooks);
+            .clocks(clocks::epochMs, hooks);
     }
 
     /** Makes its restored directory the only member of a new cluster. A single node needs no such step. */
@@ -372,7 +289,6 @@ final class SimulatedMember {
         try {
             errors.onProcessStarts();
             runProduct(() -> engine = StorageEngine.launch(context));
-            mergedCount = 0;
             coverage.add(Coverage.Event.SINGLE_NODE_STARTED, mix.variant().isSingleNode() ? 1 : 0);
             stream = engine.subscribe(1);
             coverage.add(Coverage.Event.RESTART);
@@ -420,19 +336,18 @@ final class SimulatedMember {
     int doWork() {
         int work = 0;
         try {
-            final boolean wasRebuilding = EngineAccess.isRebuilding(engine);
             errors.productRuns(true);
             work = engine.doWork();
-            if (wasRebuilding && !EngineAccess.isRebuilding(engine)) {
-                coverage.add(Coverage.Event.STATE_REBUILT);
-            }
         } catch (final EngineException ex) {
             // It has failed: why is looked at below.
         }
         errors.productRuns(false);
-        countMerges();
-        checkDivergence();
+        if (work > 0) {
+            countRebuilds();
+            checkDivergence();
+        }
         if (!engine.isServing()) {
+            checkDivergence();
             final Throwable failure = engine.failure();
             final boolean isRefusal = isRefusal(failure);
             if (!isExpected(failure) && !isRefusal) {
@@ -447,27 +362,18 @@ final class SimulatedMember {
         return work;
     }
 
+    private void countRebuilds() {
+        final boolean isRebuilding = EngineAccess.isRebuilding(engine);
+        coverage.add(Coverage.Event.STATE_REBUILT, wasRebuilding && !isRebuilding ? 1 : 0);
+        wasRebuilding = isRebuilding;
+    }
+
     /** No fault makes members diverge, so a report is false, or the machine is not deterministic. */
     private void checkDivergence() {
         final Throwable failure = engine.failure();
         if (EngineAccess.divergenceCount(engine) > 0 || failure != null && String.valueOf(failure.getMessage()).contains("has diverged")) {
             throw new AssertionError("member " + id + " reports a divergence: the machine depends on something that is not in the log, or the " +
                 "report is false" + (failure == null ? "" : ": " + failure.getMessage()), failure);
-        }
-    }
-
-    /** A merged snapshot has the index of the one that it replaces, and has a base if only a part of the chain was merged. */
-    private void countMerges() {
-        final SnapshotStore store = EngineAccess.snapshots(engine);
-        if (store.mergedCount() != mergedCount) {
-            mergedCount = store.mergedCount();
-            final List<SnapshotManifest> all = store.list();
-            for (int i = all.size() - 1; i > 0; i--) {
-                if (all.get(i).index() == all.get(i - 1).index()) {
-                    coverage.add(all.get(i).isIncremental() ? Coverage.Event.PARTIAL_MERGE : Coverage.Event.FULL_MERGE);
-                    return;
-                }
-            }
         }
     }
 
@@ -532,7 +438,7 @@ final class SimulatedMember {
     /** An orderly end. */
     void close() {
         final StorageEngine closing = engine;
-        countRepairs();
+        readCounters();
         engine = null;
         stream = null;
         try {
@@ -555,7 +461,7 @@ final class SimulatedMember {
     }
 
     void die() {
-        countRepairs();
+        readCounters();
         engine = null;
         stream = null;
         network.disconnect(id);
@@ -569,7 +475,7 @@ final class SimulatedMember {
             coverage.add(Coverage.Event.PAGES_LOST_WITHOUT_A_REBOOT);
             use(before.afterLostPages(random.nextLong()));
         } else {
-            use(takesPower ? before.afterPowerLoss(random.nextLong()) : before.afterProcessCrash());
+            use(takesPower ? before.afterPowerLoss(random.nextLong()) : before.handOverAfterProcessCrash());
         }
         before.close();
         verifySnapshots();
@@ -641,23 +547,16 @@ final class SimulatedMember {
     /** Closes it for good. */
     void end() {
         stream = null;
-        countRepairs();
+        checkDivergence();
+        readCounters();
         engine.close();
         engine = null;
         verifySnapshots();
     }
 
-    /** A member recovers from a bad snapshot, so no other check notices that it wrote one. */
     private void verifySnapshots() {
-        if (isDamaged) {
-            return;
-        }
-        final SnapshotVerifier verifier = new SnapshotVerifier(disk);
-        for (final String name : verifier.names(SNAPSHOTS)) {
-            final List<SnapshotFinding> findings = verifier.verify(SNAPSHOTS, name);
-            if (!findings.isEmpty()) {
-                throw new AssertionError("member " + id + " has a damaged snapshot on an intact disk: " + findings.get(0));
-            }
+        if (!isDamaged) {
+            snapshots.verify(disk);
         }
     }
 

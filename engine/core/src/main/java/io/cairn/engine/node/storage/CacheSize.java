@@ -14,6 +14,7 @@ public final class CacheSize {
     static final ProcessLimits LIMITS = ProcessLimits.current();
 
     private static final Path MEMINFO = Path.of("/proc/meminfo");
+    private static final long MACHINE_BYTES = machineBytes(Runtime.getRuntime().maxMemory());
     /** Code, stacks and rings. */
     private static final long OVERHEAD_BYTES = 256L << 20;
 
@@ -38,7 +39,7 @@ public final class CacheSize {
 
     /** The memory limit of the process, or else the machine's memory. */
     static long memoryBytes(final ProcessLimits limits) {
-        return limits.isMemoryLimited() ? limits.memoryBytes() : machineBytes(Runtime.getRuntime().maxMemory());
+        return limits.isMemoryLimited() ? limits.memoryBytes() : MACHINE_BYTES;
     }
 
     private static long machineBytes(final long heapBytes) {

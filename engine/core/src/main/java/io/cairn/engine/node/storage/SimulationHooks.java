@@ -21,6 +21,14 @@ public interface SimulationHooks {
     }
 
     /**
+     * @param count of entries that may be appended and not yet applied, a power of two.
+     * @return the bound to use, a power of two. Every start allocates memory in proportion to it.
+     */
+    default int pendingCommandsMax(final int count) {
+        return count;
+    }
+
+    /**
      * @param agent numbered as in {@code EngineContext.handDriven}.
      * @return true while that agent gets no turns, as if a system call did not return.
      */
