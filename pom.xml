@@ -45,6 +45,8 @@
     <!-- Later versions bring a jffi that registers static objects with a Cleaner, which keeps a discarded class loader alive. -->
     <jnr-ffi.version>2.2.15</jnr-ffi.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <!-- The version that Kafka brings. -->
+    <lz4.version>1.11.2</lz4.version>
     <jmh.version>1.37</jmh.version>
     <slf4j.version>2.0.17</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
@@ -183,6 +185,11 @@
         <groupId>com.github.jnr</groupId>
         <artifactId>jnr-ffi</artifactId>
         <version>${jnr-ffi.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The arenas that read their pages from the files of one store. Tells them of new and merged snapshots, and gives their caches time for background
+ * The arenas that read their pages from the files of one store. Tells them of new and rewritten snapshots, and gives their caches time for background
  * work. Owner: the thread of the store.
  */
 final class CachedArenas {
@@ -65,11 +65,10 @@ final class CachedArenas {
             return;
         }
         final List<String> names = names(manifests);
-        final boolean isTopEnough = names.subList(1, names.size()).equals(arena.chain);
+        final boolean isTopEnough = arena.chain.containsAll(names.subList(1, names.size()));
         arena.top = null;
         arena.chain = List.of();
-        try (SnapshotChain chain = isTopEnough ?
-            SnapshotChain.openTop(context.storageIo(), context.dir(), manifest.layout()) : SnapshotReader.open(context, manifests)) {
+        try (SnapshotChain chain = open(manifests, isTopEnough)) {
             if (chain.isValid()) {
                 arena.pages.onPublished(chain);
                 arena.top = manifest;
@@ -83,8 +82,8 @@ final class CachedArenas {
     }
 
     /**
-     * A merge is recognized by index and epoch. A state that was rebuilt from the log can reach both with other pages under the same ids, so an arena
-     * that open views keep alive must not follow such a snapshot. It keeps reading the files that it has open.
+     * A rewrite is recognized by index and epoch. A state that was rebuilt from the log can reach both with other pages under the same ids, so an
+     * arena that open views keep alive must not follow such a snapshot. It keeps reading the files that it has open.
      */
     private void detachLookalikes(final SnapshotManifest manifest) {
         for (final Attached arena : arenas) {
@@ -110,10 +109,10 @@ final class CachedArenas {
     }
 
     /** Moves pages to the files that have replaced theirs, so that those can be freed. */
-    void followMerges() {
+    void followRewrites() {
         if (seenChanges != shelf.catalog.changes()) {
             seenChanges = shelf.catalog.changes();
-            arenas.forEach(this::followMerge);
+            arenas.forEach(this::followRewrite);
         }
     }
 
@@ -123,7 +122,7 @@ final class CachedArenas {
 
     /** @param isWriting whether a snapshot has work to do now. Warming would take most of the thread and the disk from it. */
     int doWork(final long nowNs, final boolean isWriting) {
-        followMerges();
+        followRewrites();
         final boolean isForgetting = Math.abs(nowNs - forgottenNs) >= FORGET_INTERVAL_NS;
         forgottenNs = isForgetting ? nowNs : forgottenNs;
         int work = 0;
@@ -150,7 +149,7 @@ final class CachedArenas {
         }
     }
 
-    private void followMerge(final Attached arena) {
+    private void followRewrite(final Attached arena) {
         final SnapshotManifest lineage = shelf.lineage();
         if (!isAtSamePoint(arena.top, lineage)) {
             return;
@@ -159,7 +158,7 @@ final class CachedArenas {
         if (manifests == null || names(manifests).equals(arena.chain)) {
             return;
         }
-        try (SnapshotChain chain = SnapshotReader.open(context, manifests)) {
+        try (SnapshotChain chain = open(manifests, arena.chain.containsAll(names(manifests).subList(1, manifests.size())))) {
             if (chain.isValid()) {
                 arena.pages.onMoved(chain);
                 arena.top = lineage;
@@ -170,6 +169,10 @@ final class CachedArenas {
         } catch (final StorageException ex) {
             onUnreadable(lineage, ex.getMessage());
         }
+    }
+
+    private SnapshotChain open(final List<SnapshotManifest> chain, final boolean isTopEnough) {
+        return isTopEnough ? SnapshotChain.openTop(context.storageIo(), context.dir(), chain.get(0).layout()) : SnapshotReader.open(context, chain);
     }
 
     private Attached find(final PageArena arena) {

@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -13,6 +14,8 @@ import java.util.List;
  * <p>Owner: one thread.
  */
 final class CatalogReader {
+    private static final int ATTEMPTS = 10;
+
     private final StorageIo io;
     private final Path dir;
     private final SnapshotCatalog catalog;
@@ -37,14 +40,39 @@ final class CatalogReader {
         }
     }
 
+    /** Reads a directory that a running node may change. A snapshot that vanishes meanwhile can break chains, so it is then read again. */
+    void readAll() {
+        for (int attempt = 1; ; attempt++) {
+            final List<String> names = new SnapshotVerifier(io).names(dir);
+            names.forEach(this::read);
+            removeBroken();
+            if (findings.isEmpty() || attempt == ATTEMPTS || names.equals(new SnapshotVerifier(io).names(dir))) {
+                return;
+            }
+            names.forEach(catalog::remove);
+            findings.clear();
+            unusable.clear();
+        }
+    }
+
+    /** Tells a catalog which of its snapshots without a chain were received as parts. */
+    static void markParts(final StorageIo io, final Path dir, final SnapshotCatalog catalog) {
+        for (final SnapshotManifest manifest : catalog.broken()) {
+            if (io.exists(dir.resolve(manifest.name()).resolve(SnapshotLayout.PART_NAME))) {
+                catalog.markReceivedPart(manifest.name());
+            }
+        }
+    }
+
     /** All are read: takes those out again that are built on something else than what is there. */
     void removeBroken() {
+        markParts(io, dir, catalog);
         for (final SnapshotManifest broken : catalog.broken()) {
             findings.add(new SnapshotFinding(broken.name(), SnapshotManifest.FILE_NAME, 0, -1, "its base snapshot is missing: base " +
-                broken.base().orElseThrow().name()));
+                catalog.missingBase(broken)));
             unusable.add(broken.name());
-            catalog.remove(broken.name());
         }
+        unusable.forEach(catalog::remove);
     }
 
     /** Why some are not in the catalog. */

@@ -56,12 +56,19 @@ final class ManifestText {
         line(out, "page-count", pages.pageCount());
         line(out, "live-pages", pages.livePages());
         line(out, "stored-pages", pages.storedPages());
+        final boolean hasRecords = manifest.layout().header().hasRecords();
+        if (hasRecords) {
+            line(out, "live-stored-bytes", manifest.liveStoredBytes());
+        }
         final SnapshotBase base = manifest.base().orElse(null);
         line(out, "kind", base == null ? "full" : "incremental");
         if (base != null) {
             line(out, "base", base.name());
             line(out, "base-epoch", base.epoch());
             line(out, "base-checksum", hex(base.manifestChecksum()));
+            if (hasRecords) {
+                line(out, "oldest", manifest.oldest());
+            }
         }
         if (manifest.replaced() != null) {
             line(out, "replaces", manifest.replaced().name());
@@ -169,15 +176,18 @@ final class ManifestText {
         final int pageCount = intValue("page-count");
         final int livePages = intValue("live-pages");
         builder.pages = new PageImage(epoch, catalogRoot, pageSize, pageCount, livePages, intValue("stored-pages"));
+        final boolean hasRecords = format >= SnapshotLayout.RECORDS_VERSION;
+        builder.liveRecordBytes = hasRecords ? longValue("live-stored-bytes") : 0;
         final String kind = value("kind");
         if (kind.equals("incremental")) {
             final String name = nameValue("base");
             final long baseEpoch = longValue("base-epoch");
             builder.base = new SnapshotBase(name, baseEpoch, hexValue("base-checksum"));
+            builder.oldest = hasRecords ? nameValue("oldest") : null;
         } else if (!kind.equals("full")) {
             throw new ManifestException(position, "line " + lineNumber + ": kind=" + kind + ", expected full or incremental");
         }
-        if (format > SnapshotLayout.FIRST_VERSION && text.startsWith("replaces=", position)) {
+        if (format > SnapshotLayout.FIRST_VERSION && !hasRecords && text.startsWith("replaces=", position)) {
             builder.replaced = new SnapshotBase(nameValue("replaces"), epoch, hexValue("replaces-checksum"));
         }
         builder.files = readFiles(intValue("files"));

@@ -124,6 +124,16 @@ public final class PageCache {
     }
 
     /**
+     * A counter whose growth bounds the pages that became dirty meanwhile, even if a snapshot was writing them.
+     *
+     * @param arena of this cache.
+     * @return bytes of the pages that were allocated or changed, each counted once per epoch.
+     */
+    public long changedBytes(final PageArena arena) {
+        return arena.memory() instanceof CachedPages pages ? pages.changedBytes() : 0;
+    }
+
+    /**
      * The memory that copy-on-write costs one arena.
      *
      * @param arena of this cache.

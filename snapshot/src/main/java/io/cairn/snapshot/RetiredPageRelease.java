@@ -18,21 +18,17 @@ final class RetiredPageRelease {
     private final CachedPages cached;
     private final PageFileWriter pages;
     private final UnpublishedFile file;
-    /** Of the pages that were written, in that order. */
-    private final int[] checksums;
-    private int writtenPages;
     private int passedPages;
 
     RetiredPageRelease(final CachedPages cached, final SnapshotBuild build) {
         this.cached = cached;
         pages = build.pages();
-        checksums = new int[pages.stored().cardinality()];
+        pages.keepRecords();
         file = new UnpublishedFile(build.name(), build::openPages);
     }
 
-    void onPageWritten(final int pageId, final int checksum) {
+    void onPageWritten(final int pageId) {
         cached.onWritten(pageId);
-        checksums[writtenPages++] = checksum;
     }
 
     /** After each slice. */
@@ -42,7 +38,7 @@ final class RetiredPageRelease {
         final boolean isDue = synced > passedPages && (synced == stored || synced - passedPages >= stored / PASSES_MAX);
         if (isDue && cached.retiredPages() * SHARE_MIN >= pages.stored().pageCount()) {
             passedPages = synced;
-            pages.forEachSynced((pageId, rank, slot) -> cached.onSynced(pageId, file, slot, checksums[rank]));
+            pages.forEachSynced((pageId, place, checksum) -> cached.onSynced(pageId, file, place, checksum));
             cached.evictRetired(pageId -> !pages.isAhead(pageId));
         }
     }

@@ -25,10 +25,7 @@ public final class SnapshotArchive {
     public SnapshotArchive(final SnapshotContext context) {
         this.context = context;
         final CatalogReader reader = new CatalogReader(context, catalog);
-        for (final String name : new SnapshotVerifier(context.storageIo()).names(context.dir())) {
-            reader.read(name);
-        }
-        reader.removeBroken();
+        reader.readAll();
         findings.addAll(reader.findings());
     }
 

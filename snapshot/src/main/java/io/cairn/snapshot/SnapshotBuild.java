@@ -2,7 +2,6 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.Publication;
 import io.cairn.snapshot.directory.SnapshotNames;
-import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.snapshot.format.MachineFileWriter;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageFileWriter;
@@ -35,12 +34,19 @@ final class SnapshotBuild {
     private final SnapshotBuffers buffers;
     private final SnapshotManifest.Builder manifest;
     private final Publication publication;
+    private final long contentBytes;
     private final List<SnapshotFile> files = new ArrayList<>();
     private PageFileWriter pages;
     private MachineSink machine;
 
-    /** A build of the manifest's name; its page image and base must be known, and the page sets be in the buffers. */
-    SnapshotBuild(final SnapshotContext context, final SnapshotBuffers buffers, final SnapshotManifest.Builder manifest) {
+    /**
+     * A build of the manifest's name. Its page image and base must be known, and the page sets be in the buffers.
+     *
+     * @param manifest     with the bytes of the live pages that stay in older files; those written here are added.
+     * @param contentBytes the estimated size of the records.
+     */
+    SnapshotBuild(final SnapshotContext context, final SnapshotBuffers buffers, final SnapshotManifest.Builder manifest, final long contentBytes) {
+        this.contentBytes = contentBytes;
         this.context = context;
         this.buffers = buffers;
         this.manifest = manifest;
@@ -48,9 +54,9 @@ final class SnapshotBuild {
         publication = new Publication(io, context.dir(), name());
     }
 
-    /** Bytes that pages and their index take on disk. */
-    static long expectedBytes(final SnapshotManifest.PageImage image) {
-        return PageFile.HEADER_LENGTH + (long)image.storedPages() * image.pageSize() + image.storedPages() * 4L + image.pageCount() / 4L + 8192L;
+    /** The most that headers, the index and the manifest take. */
+    static long overheadBytes(final int pageCount, final int storedPages) {
+        return PageFile.HEADER_LENGTH + storedPages * 8L + pageCount / 4L + 8192L;
     }
 
     /** Refuses before anything is written what would take the last bytes of the disk. */
@@ -63,17 +69,11 @@ final class SnapshotBuild {
     }
 
     /** Makes the directory and begins the page files. */
-    void open(final SparePageFiles spares) {
-        spares.makeRoom(expectedBytes(manifest.pages) + context.spaceReserveBytes());
-        checkSpace(context, expectedBytes(manifest.pages));
+    void open() {
+        checkSpace(context, contentBytes + overheadBytes(manifest.pages.pageCount(), manifest.pages.storedPages()));
         publication.open();
         final PageHeader header = manifest.header();
         final Path dir = publication.directory();
-        if (header.isDense()) {
-            spares.provide(dir.resolve(PageFile.FILE_NAME), PageFile.lengthBytes(header));
-        } else {
-            spares.release();
-        }
         pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes, this::uncachedBytes);
         pages.begin();
         machine = new MachineSink(context, dir, new MachineFileWriter(io, dir, header, buffers, context.syncIntervalBytes()));
@@ -81,14 +81,14 @@ final class SnapshotBuild {
 
     /**
      * The system's page cache costs a copy, an allocation and a release for each page. That is wasted on a state so large that the system would
-     * evict the pages before anybody reads them. A state that fits its own cache needs them only after a restart, so it saves that work in a hurry.
+     * evict the pages before anybody reads them. A state that fits its own cache needs them only after a restart, so it skips the cache under load.
      */
     private int uncachedBytes() {
         final long liveBytes = (long)manifest.pages.livePages() * manifest.pages.pageSize();
         if (exceedsSystemCache(context, liveBytes)) {
             return SHARED_WRITE_BYTES;
         }
-        final boolean isWorthIt = context.isHurried() && liveBytes < context.cacheBytes() && expectedBytes(manifest.pages) >= UNCACHED_BYTES_MIN;
+        final boolean isWorthIt = context.isUnthrottled() && liveBytes < context.cacheBytes() && contentBytes >= UNCACHED_BYTES_MIN;
         return isWorthIt ? UNCACHED_WRITE_BYTES : 0;
     }
 
@@ -112,6 +112,7 @@ final class SnapshotBuild {
     /** Writes the next pages; returns bytes, or −1 when all are written and forced. */
     int pagesSlice(final PageProvider provider) {
         if (pages.isComplete()) {
+            manifest.liveRecordBytes += pages.recordBytes();
             pages.finish().forEach(file -> files.add(SnapshotFile.own(file)));
             return -1;
         }

@@ -4,24 +4,35 @@ import io.cairn.snapshot.SnapshotManifest.SnapshotBase;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * The published snapshots of a store and what follows from them: chains, what is kept, and up to where the log may be released. Pure.
  *
+ * <p>A snapshot is <i>restorable</i> if its whole chain is there. From format 3 on, an old one loses the end of its chain while newer ones still
+ * need its pages. It is then only a <i>part</i> of those, which is no damage.
+ *
  * <p>Owner: the Snapshotter.
  */
 final class SnapshotCatalog {
     /** Longer chains than this are not written and not followed. */
     static final int CHAIN_LENGTH_MAX = 1_000;
+
     private final TreeMap<String, Entry> entries = new TreeMap<>();
-    /** Increments that are neither retained nor a fallback, as long as the snapshot exists into which they were merged. */
-    private final Set<String> superseded = new HashSet<>();
-    private String supersededBy;
+    /** Parts that were received before the snapshot that needs them. */
+    private final Set<String> receivedParts = new HashSet<>();
+    /** By name, null for a broken one; emptied by every change. */
+    private final Map<String, List<SnapshotManifest>> chains = new HashMap<>();
     private long changes;
+    private long resolvedAt = -1;
+    private SnapshotManifest newest;
+    private SnapshotManifest fallback;
 
     /** Grows whenever a snapshot is added or removed. */
     long changes() {
@@ -30,24 +41,19 @@ final class SnapshotCatalog {
 
     void add(final SnapshotManifest manifest) {
         changes++;
+        chains.clear();
         entries.put(manifest.name(), new Entry(manifest, ManifestText.checksum(manifest)));
+    }
+
+    void markReceivedPart(final String name) {
+        receivedParts.add(name);
     }
 
     void remove(final String name) {
         changes++;
+        chains.clear();
         entries.remove(name);
-        superseded.remove(name);
-        if (name.equals(supersededBy)) {
-            superseded.clear();
-        }
-    }
-
-    /** Gives up the increments of a merged chain, so that its full snapshot becomes the fallback. The log must reach back to that one. */
-    void supersede(final List<SnapshotManifest> chain, final SnapshotManifest merged) {
-        changes++;
-        superseded.clear();
-        chain.stream().filter(SnapshotManifest::isIncremental).forEach(increment -> superseded.add(increment.name()));
-        supersededBy = merged.name();
+        receivedParts.remove(name);
     }
 
     SnapshotManifest get(final String name) {
@@ -55,54 +61,94 @@ final class SnapshotCatalog {
         return entry == null ? null : entry.manifest;
     }
 
-    /** All of them, oldest first: names sort by index. */
+    /** The restorable ones, oldest first: names sort by index. */
     List<SnapshotManifest> all() {
-        final List<SnapshotManifest> all = new ArrayList<>();
-        for (final Entry entry : entries.values()) {
-            all.add(entry.manifest);
-        }
-        return all;
+        return new ArrayList<>(withParts().stream().filter(manifest -> chain(manifest) != null).toList());
     }
 
-    /** The newest one, or null. */
+    /** Every directory, oldest first. */
+    List<SnapshotManifest> withParts() {
+        return entries.values().stream().map(Entry::manifest).toList();
+    }
+
+    /** The newest restorable one, or null. */
     SnapshotManifest newest() {
-        return entries.isEmpty() ? null : entries.lastEntry().getValue().manifest;
+        resolve();
+        return newest;
     }
 
-    /** A snapshot and what it is built on, down to a full one; null if that is not there. */
+    /** The newest snapshot that shares no file with the newest of all, or null: what a node falls back to whatever happens to the newest. */
+    SnapshotManifest fallback() {
+        resolve();
+        return fallback;
+    }
+
+    private void resolve() {
+        if (resolvedAt == changes) {
+            return;
+        }
+        resolvedAt = changes;
+        newest = null;
+        fallback = null;
+        for (final Entry entry : entries.descendingMap().values()) {
+            final List<SnapshotManifest> chain = chain(entry.manifest);
+            if (chain != null && newest == null) {
+                newest = entry.manifest;
+            } else if (chain != null && areDisjoint(chain(newest), chain)) {
+                fallback = entry.manifest;
+                return;
+            }
+        }
+    }
+
+    /** A snapshot and the older ones that it needs, the newest first; null if one of them is not there. Unmodifiable. */
     List<SnapshotManifest> chain(final SnapshotManifest top) {
+        if (get(top.name()) != top) {
+            return follow(top);
+        }
+        if (!chains.containsKey(top.name())) {
+            chains.put(top.name(), follow(top));
+        }
+        return chains.get(top.name());
+    }
+
+    private List<SnapshotManifest> follow(final SnapshotManifest top) {
         final List<SnapshotManifest> chain = new ArrayList<>();
         SnapshotManifest element = top;
         chain.add(element);
-        while (element.isIncremental()) {
+        while (element.isIncremental() && !element.name().equals(top.oldest())) {
             element = base(element);
             if (element == null || chain.size() > CHAIN_LENGTH_MAX) {
                 return null;
             }
             chain.add(element);
         }
-        return chain;
+        return Collections.unmodifiableList(chain);
+    }
+
+    /** The name at which the chain of a snapshot that cannot be restored breaks off. */
+    String missingBase(final SnapshotManifest top) {
+        SnapshotManifest element = top;
+        for (SnapshotManifest below = base(top); below != null && below.isIncremental(); below = base(below)) {
+            element = below;
+        }
+        return element.base().orElseThrow().name();
+    }
+
+    /** Whether a snapshot that cannot be restored is expected to be so. */
+    boolean isPart(final SnapshotManifest manifest) {
+        final SnapshotManifest top = newest();
+        return receivedParts.contains(manifest.name()) ||
+            top != null && top.layout().header().hasRecords() && manifest.name().compareTo(top.name()) < 0;
     }
 
     /** The index of the newest snapshot that does not need the named one; 0 if there is none. */
     long newestIndexWithout(final String name) {
-        long index = 0;
-        for (final SnapshotManifest manifest : all()) {
-            final List<SnapshotManifest> chain = chain(manifest);
-            if (chain != null && chain.stream().noneMatch(element -> element.name().equals(name))) {
-                index = Math.max(index, manifest.index());
-            }
-        }
-        return index;
+        return all().stream().filter(manifest -> chain(manifest).stream().noneMatch(element -> element.name().equals(name)))
+            .mapToLong(SnapshotManifest::index).max().orElse(0);
     }
 
-    /** The full snapshot at the bottom of an intact chain. */
-    SnapshotManifest bottom(final SnapshotManifest top) {
-        final List<SnapshotManifest> chain = chain(top);
-        return chain.get(chain.size() - 1);
-    }
-
-    /** The base that an increment names, or the newest merged snapshot that replaces it; null if there is neither. */
+    /** The base that an increment names, or the newest merged snapshot of format 2 that replaces it; null if there is neither. */
     SnapshotManifest base(final SnapshotManifest increment) {
         final SnapshotBase base = increment.base().orElseThrow();
         if (base.name().compareTo(increment.name()) >= 0) {
@@ -125,26 +171,8 @@ final class SnapshotCatalog {
         return replaced != null && replaced.name().equals(base.name()) && replaced.manifestChecksum() == base.manifestChecksum();
     }
 
-    /** The newest snapshot that shares no file with the newest of all, or null: what a node falls back to whatever happens to the newest. */
-    SnapshotManifest fallback() {
-        final SnapshotManifest newest = newest();
-        if (newest == null) {
-            return null;
-        }
-        final List<SnapshotManifest> chain = chain(newest);
-        for (final String name : entries.descendingKeySet()) {
-            final SnapshotManifest candidate = entries.get(name).manifest;
-            final List<SnapshotManifest> other = chain(candidate);
-            if (chain != null && other != null && !superseded.contains(name) && areDisjoint(chain, other)) {
-                return candidate;
-            }
-        }
-        return null;
-    }
-
     private static boolean areDisjoint(final List<SnapshotManifest> chain, final List<SnapshotManifest> other) {
-        // Chains that share any element share all below it.
-        if (chain.get(chain.size() - 1).name().equals(other.get(other.size() - 1).name())) {
+        if (!Collections.disjoint(chain, other)) {
             return false;
         }
         // Of a chain only the top's machine files are read.
@@ -169,8 +197,7 @@ final class SnapshotCatalog {
 
     /** Log entries below this may be released; 0 while there is nothing to fall back to. */
     long releasableIndex(final long trailingEntries) {
-        final SnapshotManifest fallback = fallback();
-        return fallback == null ? 0 : Math.max(0, fallback.index() - trailingEntries);
+        return fallback() == null ? 0 : Math.max(0, fallback().index() - trailingEntries);
     }
 
     /** What may be deleted while {@code retain} indexes and what is leased are kept, dependants before what they are built on. */
@@ -178,50 +205,45 @@ final class SnapshotCatalog {
         return expendable(retain, true, leased);
     }
 
-    /** The same, with or without the fallback. A second full snapshot of the newest index counts as one of those retained. */
+    /** The same, with or without the fallback. A fallback of the newest index counts as one of those retained. */
     List<SnapshotManifest> expendable(final int retain, final boolean keepsFallback, final Collection<String> leased) {
         final Set<String> kept = new HashSet<>(leased);
-        final SnapshotManifest fallback = keepsFallback ? fallback() : null;
+        final SnapshotManifest top = newest();
+        final List<SnapshotManifest> restorable = all();
         long lastIndex = -1;
-        int count = fallback != null && !fallback.isIncremental() && fallback.index() == newest().index() ? 1 : 0;
-        for (final String name : entries.descendingKeySet()) {
-            final SnapshotManifest manifest = entries.get(name).manifest;
-            if (count < retain && manifest.index() != lastIndex && !superseded.contains(name)) {
-                lastIndex = manifest.index();
+        int count = keepsFallback && fallback != null && fallback.index() == top.index() ? 1 : 0;
+        for (int i = restorable.size() - 1; i >= 0 && count < retain; i--) {
+            if (restorable.get(i).index() != lastIndex) {
+                lastIndex = restorable.get(i).index();
                 count++;
-                keep(manifest, kept);
+                keep(restorable.get(i), kept);
             }
         }
-        if (fallback != null) {
-            keep(fallback, kept);
+        if (keepsFallback && top != null) {
+            // Each element of the newest chain is a future fallback, and must stay restorable until then.
+            chain(top).forEach(element -> keep(element, kept));
+            keep(fallback == null ? top : fallback, kept);
         }
-        final List<SnapshotManifest> expendable = new ArrayList<>();
-        for (final String name : entries.descendingKeySet()) {
-            if (!kept.contains(name)) {
-                expendable.add(entries.get(name).manifest);
-            }
-        }
-        return expendable;
+        earlyParts().forEach(part -> kept.add(part.name()));
+        return entries.descendingMap().values().stream().map(Entry::manifest).filter(manifest -> !kept.contains(manifest.name())).toList();
     }
 
     private void keep(final SnapshotManifest manifest, final Set<String> kept) {
         final List<SnapshotManifest> chain = chain(manifest);
         if (chain != null) {
-            for (final SnapshotManifest element : chain) {
-                kept.add(element.name());
-            }
+            chain.forEach(element -> kept.add(element.name()));
         }
     }
 
-    /** Those whose chain is broken: their base is missing or is not the one they were built on. */
+    /** Received parts whose snapshot has not arrived, the oldest first. They are kept so that an interrupted transfer can go on. */
+    List<SnapshotManifest> earlyParts() {
+        final Map<String, Entry> newer = newest() == null ? entries : entries.tailMap(newest().name(), false);
+        return newer.values().stream().map(Entry::manifest).filter(manifest -> receivedParts.contains(manifest.name())).toList();
+    }
+
+    /** Those that should be restorable and are not: a base is missing, or is not the one they were built on. */
     List<SnapshotManifest> broken() {
-        final List<SnapshotManifest> broken = new ArrayList<>();
-        for (final Entry entry : entries.values()) {
-            if (chain(entry.manifest) == null) {
-                broken.add(entry.manifest);
-            }
-        }
-        return broken;
+        return withParts().stream().filter(manifest -> chain(manifest) == null && !isPart(manifest)).toList();
     }
 
     private record Entry(SnapshotManifest manifest, int checksum) {

@@ -13,9 +13,9 @@ import java.util.function.LongUnaryOperator;
  * Configures a {@link SnapshotStore}. Set what differs, then {@link #conclude()} validates, once.
  */
 public final class SnapshotContext {
-    private static final long HURRIED_SYNC_BYTES = 8L << 20;
+    private static final long UNTHROTTLED_SYNC_BYTES = 8L << 20;
     /** Where no commit waits for an fsync on the same disk. */
-    private static final long HURRIED_SYNC_BYTES_ALONE = 32L << 20;
+    private static final long UNTHROTTLED_SYNC_BYTES_ALONE = 32L << 20;
 
     private Path dir;
     private StorageIo storageIo;
@@ -40,14 +40,13 @@ public final class SnapshotContext {
     private boolean fallback = true;
     private long smallStateBytes = 64L << 20;
     private LongUnaryOperator releasableLogBytes = index -> 0;
-    private LongSupplier logStart = () -> Long.MAX_VALUE;
-    private boolean isHurried;
+    private boolean isUnthrottled;
     private long preloadBytes = 16L << 20;
     private long memoryBytes = Long.MAX_VALUE;
     private long cacheBytes;
     private LongSupplier durableIndex = () -> Long.MAX_VALUE;
 
-    /** The defaults: two snapshots kept, chains of up to eight increments, merged at four, no rate limit. */
+    /** The defaults: two snapshots kept, chains of up to eight increments, no rate limit. */
     public SnapshotContext() {
     }
 
@@ -223,7 +222,7 @@ public final class SnapshotContext {
     }
 
     /**
-     * Most increments on a full one.
+     * The most older snapshots that one snapshot needs.
      *
      * @return 0 = full ones only.
      */
@@ -232,7 +231,7 @@ public final class SnapshotContext {
     }
 
     /**
-     * Most increments on a full one; then a full one is written.
+     * The most older snapshots that one snapshot needs. It copies the live pages of any further ones.
      *
      * @param value 0 = full ones only.
      * @return this.
@@ -243,21 +242,24 @@ public final class SnapshotContext {
     }
 
     /**
-     * Number of increments from which the newest chain is merged.
+     * Has no effect.
      *
-     * @return 0 = never.
+     * @return what was set.
+     * @deprecated each snapshot cleans its chain, and nothing is merged.
      */
+    @Deprecated
     public int mergeChainLength() {
         return mergeChainLength;
     }
 
     /**
-     * Number of increments from which the newest chain is merged in the background, from its files. A state above 64 MiB is merged into a full
-     * snapshot only when half of its files is dead; its newest increments are merged from half of {@link #chainMax()} on.
+     * Has no effect.
      *
-     * @param value 0 = never.
+     * @param value 0 or more.
      * @return this.
+     * @deprecated each snapshot cleans its chain, and nothing is merged.
      */
+    @Deprecated
     public SnapshotContext mergeChainLength(final int value) {
         mergeChainLength = value;
         return this;
@@ -284,7 +286,7 @@ public final class SnapshotContext {
     }
 
     /**
-     * Rate limit of writing and merging.
+     * Rate limit of writing, in bytes before compression.
      *
      * @return bytes per second, 0 = none.
      */
@@ -293,7 +295,7 @@ public final class SnapshotContext {
     }
 
     /**
-     * Rate limit of writing and merging.
+     * Rate limit of writing, in bytes before compression.
      *
      * @param value bytes per second, 0 = none.
      * @return this.
@@ -506,7 +508,7 @@ public final class SnapshotContext {
     }
 
     /**
-     * Lets merging take into account the log that the fallback keeps.
+     * Lets cleaning take into account the log that the fallback keeps.
      *
      * @param value gives the bytes of log that could be released if recovery began at an index; called by the Snapshotter.
      * @return this.
@@ -516,13 +518,13 @@ public final class SnapshotContext {
         return this;
     }
 
-    /** A state up to this size is cheap to rewrite, and less waste than this is not worth a rewrite. */
+    /** The unit of cleaning: a step copies four times as much, and an idle store tolerates a quarter of it as waste. */
     long smallStateBytes() {
         return smallStateBytes;
     }
 
     /**
-     * A state up to this size is rewritten as a whole, and so many dead bytes are tolerated whatever the size.
+     * The size of a state that is cheap to rewrite. A step of a compaction copies four times as much, or a sixteenth of the state if that is more.
      *
      * @param value in bytes.
      * @return this.
@@ -532,21 +534,13 @@ public final class SnapshotContext {
         return this;
     }
 
-    LongSupplier logStart() {
-        return logStart;
-    }
-
-    void logStart(final LongSupplier value) {
-        logStart = value;
-    }
-
     /** Whether the rate limit is lifted. */
-    boolean isHurried() {
-        return isHurried;
+    boolean isUnthrottled() {
+        return isUnthrottled;
     }
 
-    void hurry(final boolean value) {
-        isHurried = value;
+    void unthrottled(final boolean value) {
+        isUnthrottled = value;
     }
 
     /**
@@ -594,10 +588,10 @@ public final class SnapshotContext {
         budget = value;
     }
 
-    /** How much is written between two fsyncs: {@link #forceBytes()}, less beside a log, more in a hurry. */
+    /** How much is written between two fsyncs: {@link #forceBytes()}, less beside a log, more while the rate limit is lifted. */
     long syncIntervalBytes() {
-        if (isHurried) {
-            return Math.max(forceBytes, budget == null ? HURRIED_SYNC_BYTES_ALONE : HURRIED_SYNC_BYTES);
+        if (isUnthrottled) {
+            return Math.max(forceBytes, budget == null ? UNTHROTTLED_SYNC_BYTES_ALONE : UNTHROTTLED_SYNC_BYTES);
         }
         return budget == null ? forceBytes : Math.min(forceBytes, budget.sliceBytes());
     }

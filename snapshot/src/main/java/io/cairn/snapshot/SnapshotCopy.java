@@ -169,18 +169,20 @@ public final class SnapshotCopy {
         return chain.get(chain.size() - 1);
     }
 
-    /** A snapshot and all that it is built on, a full one first. */
+    /** A snapshot and all that it is built on, the oldest first. */
     private List<SnapshotManifest> chain(final String name) {
         final SnapshotCatalog catalog = new SnapshotCatalog();
         final CatalogReader reader = new CatalogReader(new SnapshotContext().dir(source).storageIo(sourceIo), catalog);
-        new SnapshotVerifier(sourceIo).names(source).forEach(reader::read);
-        reader.removeBroken();
+        reader.readAll();
         final SnapshotManifest top = name == null ? catalog.newest() : catalog.get(name);
+        if (top != null && catalog.chain(top) == null) {
+            throw new SnapshotException(source + ": " + name + " is only a part of newer snapshots: name one of those");
+        }
         if (top == null) {
             throw new SnapshotException(source + ": " + (name == null ? "there is no snapshot yet, take one first" : "there is no snapshot " + name) +
                 (reader.findings().isEmpty() ? "" : " that can be read: " + reader.findings().get(0)));
         }
-        final List<SnapshotManifest> manifests = catalog.chain(top);
+        final List<SnapshotManifest> manifests = new ArrayList<>(catalog.chain(top));
         Collections.reverse(manifests);
         return manifests;
     }
@@ -212,7 +214,7 @@ public final class SnapshotCopy {
             }
         }
         final SnapshotContext context = new SnapshotContext().dir(target).storageIo(io).clusterId(top.clusterId()).machineName(top.machineName())
-            .machineVersion(top.machineVersion()).retain(Math.max(2, retain)).mergeChainLength(0).sliceBytes(CHUNK_BYTES)
+            .machineVersion(top.machineVersion()).retain(Math.max(2, retain)).sliceBytes(CHUNK_BYTES)
             .forceBytes(isGentle && sourceIo.getClass() == io.getClass() ? CHUNK_BYTES : FORCE_BYTES);
         try (GradualRemoval removal = new GradualRemoval(io, target);
             SnapshotStore store = new SnapshotStore(context.removal(isGentle ? removal : null).conclude())) {
@@ -226,7 +228,7 @@ public final class SnapshotCopy {
             long copiedBytes = 0;
             for (final Source element : held == null ? chain : List.<Source>of()) {
                 if (!store.contains(element.manifest) || !verify(element.manifest, store, intact)) {
-                    copy(element, store.install(element.manifest, top.index()));
+                    copy(element, store.install(element.manifest, top.index(), element.manifest == top));
                     copiedBytes += element.manifest.lengthBytes();
                 }
             }
@@ -252,11 +254,11 @@ public final class SnapshotCopy {
         }
     }
 
-    /** The target's newest snapshot if it has the same state, as a merged chain or another member's snapshot does, and is intact; else null. */
+    /** The target's newest snapshot if it has the same state, as a compacted chain or another member's snapshot does, and is intact; else null. */
     private SnapshotManifest intactCopyOf(final SnapshotManifest top, final SnapshotStore store, final Set<String> intact) {
         while (store.newest().isPresent() && store.newestIndex() == top.index()) {
             final SnapshotCatalog catalog = new SnapshotCatalog();
-            store.list().forEach(catalog::add);
+            store.listWithParts().forEach(catalog::add);
             if (catalog.chain(catalog.newest()).stream().allMatch(element -> verify(element, store, intact))) {
                 return catalog.newest();
             }

@@ -8,7 +8,9 @@ import io.cairn.wal.io.StorageException;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -30,8 +32,8 @@ public final class SnapshotDamage {
     /**
      * Reports what no call of the store returns or throws.
      *
-     * @param onDamage told of damage that a merge, a restore beside the state or {@link SnapshotStore#isWhole} has found.
-     * @param onError  told of failed merges, removals and renames; at once of the last one so far.
+     * @param onDamage told of damage that cleaning, a restore beside the state or {@link SnapshotStore#isWhole} has found.
+     * @param onError  told of failed compactions, removals and renames; at once of the last one so far.
      */
     public void reportTo(final Consumer<SnapshotFinding> onDamage, final Consumer<String> onError) {
         shelf.reportTo(onDamage, onError);
@@ -68,33 +70,56 @@ public final class SnapshotDamage {
      * @return their names, oldest first.
      */
     public List<String> takeBack(final Predicate<SnapshotManifest> fits) {
-        final List<String> taken = new ArrayList<>();
+        final SnapshotCatalog trial = new SnapshotCatalog();
+        shelf.catalog.withParts().forEach(trial::add);
+        final List<SnapshotManifest> intact = new ArrayList<>();
         for (final String aside : shelf.damagedAtOpen) {
             final String name = aside.substring(0, aside.length() - SnapshotNames.DAMAGED.length());
             try {
                 final SnapshotManifest manifest = shelf.directory.isInUse(name) ? null : verified(name, context.dir().resolve(aside), fits);
                 if (manifest != null) {
-                    shelf.directory.takeBack(name);
-                    shelf.damaged.remove(aside);
-                    shelf.add(manifest);
-                    taken.add(name);
+                    intact.add(manifest);
+                    trial.add(manifest);
                 }
             } catch (final StorageException | SnapshotException e) {
                 shelf.error("the snapshot " + aside + " could not be checked, and stays set aside until the next start: " + e.getMessage());
             }
         }
+        final Set<SnapshotManifest> needed = new HashSet<>();
+        trial.all().forEach(restorable -> needed.addAll(trial.chain(restorable)));
+        final List<String> taken = new ArrayList<>();
+        try {
+            for (final SnapshotManifest manifest : intact.stream().filter(needed::contains).toList()) {
+                takeBack(manifest);
+                taken.add(manifest.name());
+            }
+        } catch (final StorageException e) {
+            shelf.error("an intact snapshot stays set aside until the next start: " + e.getMessage());
+        }
         shelf.damagedAtOpen.clear();
         return taken;
+    }
+
+    private void takeBack(final SnapshotManifest manifest) {
+        final String name = manifest.name();
+        if (shelf.catalog.chain(manifest) == null) {
+            // A crash before the snapshot that needs it is back must not make it look damaged again.
+            shelf.directory.markPart(name + SnapshotNames.DAMAGED);
+            shelf.catalog.markReceivedPart(name);
+        }
+        shelf.directory.takeBack(name);
+        shelf.damaged.remove(name + SnapshotNames.DAMAGED);
+        shelf.add(manifest);
     }
 
     private SnapshotManifest verified(final String name, final Path dir, final Predicate<SnapshotManifest> fits) {
         final Findings findings = new Findings(name);
         final SnapshotManifest manifest = SnapshotVerifier.readManifest(context.storageIo(), dir, findings);
-        if (manifest == null || shelf.catalog.chain(manifest) == null || !fits.test(manifest) ||
+        if (manifest == null || !fits.test(manifest) ||
             !context.anyCluster() && manifest.clusterId() != context.clusterId() || !manifest.machineName().equals(context.machineName())) {
             return null;
         }
-        new SnapshotVerifier(context.storageIo()).checkFiles(context.dir(), dir, manifest, findings);
+        new SnapshotVerifier(context.storageIo()).checkFiles(context.dir(), dir, manifest, findings, true);
         return findings.isEmpty() ? manifest : null;
     }
 
@@ -108,7 +133,7 @@ public final class SnapshotDamage {
     }
 
     /**
-     * Merges that have failed since the store was opened. Any thread.
+     * Steps of a compaction that have failed since the store was opened. Any thread.
      *
      * @return a count.
      */

@@ -2,8 +2,10 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.Publication;
 import io.cairn.snapshot.format.Checksums;
+import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.MachineFiles;
+import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
@@ -32,10 +34,14 @@ public final class SnapshotInstaller implements AutoCloseable {
     private final Publication publication;
     private final Listener listener;
     private final ReadPace pace;
+    private final boolean isPart;
     private final Map<String, Part> parts = new LinkedHashMap<>();
     private boolean ended;
 
-    SnapshotInstaller(final SnapshotContext context, final SnapshotManifest manifest, final ReadPace pace, final Listener listener) {
+    /** @param isPart true if it is needed for a newer snapshot, and its own chain is incomplete here. */
+    SnapshotInstaller(
+        final SnapshotContext context, final SnapshotManifest manifest, final boolean isPart, final ReadPace pace, final Listener listener) {
+        this.isPart = isPart;
         this.context = context;
         this.pace = pace;
         this.manifest = manifest;
@@ -154,9 +160,12 @@ public final class SnapshotInstaller implements AutoCloseable {
                 io.forceDirectory(publication.directory().resolve(MachineFiles.DIRECTORY));
             }
             final Findings findings = new Findings(manifest.name());
-            new SnapshotVerifier(io, pace).checkFiles(context.dir(), publication.directory(), manifest, findings);
+            new SnapshotVerifier(io, pace).checkFiles(context.dir(), publication.directory(), manifest, findings, isPart);
             if (!findings.isEmpty()) {
                 throw new SnapshotException("what was received is not what was announced: " + SnapshotFinding.of(findings).get(0));
+            }
+            if (isPart) {
+                FileBytes.writeAll(io, publication.directory().resolve(SnapshotLayout.PART_NAME), new byte[0]);
             }
             publication.publish(ManifestText.renderBounded(manifest));
         } catch (final RuntimeException e) {

@@ -31,7 +31,7 @@ public final class SnapshotLease implements AutoCloseable {
     /**
      * What is leased.
      *
-     * @return the full snapshot first, each followed by what is built on it.
+     * @return the oldest first, each followed by what is built on it.
      */
     public List<SnapshotManifest> manifests() {
         return manifests;

@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.SnapshotLayout;
@@ -31,6 +32,8 @@ public final class SnapshotManifest {
     private final PageImage pages;
     private final SnapshotBase base;
     private final SnapshotBase replaced;
+    private final String oldest;
+    private final long liveRecordBytes;
     private final List<SnapshotFile> files;
     private final SnapshotLayout layout;
 
@@ -48,6 +51,8 @@ public final class SnapshotManifest {
         pages = builder.pages;
         base = builder.base;
         replaced = builder.replaced;
+        oldest = builder.oldest;
+        liveRecordBytes = builder.liveRecordBytes;
         files = List.copyOf(builder.files);
         layout = new SnapshotLayout(SnapshotNames.of(index, term, createdMs), builder.header(), files.stream().map(SnapshotFile::stored).toList());
     }
@@ -62,7 +67,7 @@ public final class SnapshotManifest {
     }
 
     /**
-     * The format of this snapshot, which is also the newest format of its pages.
+     * The format of this snapshot. Format 1 holds only pages of format 1.
      *
      * @return 1 to {@link #FORMAT_VERSION}.
      */
@@ -174,8 +179,22 @@ public final class SnapshotManifest {
         return replaced;
     }
 
+    /** The name of the oldest snapshot in the chain; null if this is a full one, or if the chain goes down to a full one as before format 3. */
+    String oldest() {
+        return oldest;
+    }
+
     /**
-     * The size of the state.
+     * The size of the state as it is stored, after compression.
+     *
+     * @return bytes that the live pages take in the files of the chain.
+     */
+    public long liveStoredBytes() {
+        return layout.header().hasRecords() ? liveRecordBytes : liveBytes();
+    }
+
+    /**
+     * The size of the state in memory.
      *
      * @return bytes of the live pages, wherever in the chain they are stored.
      */
@@ -184,7 +203,7 @@ public final class SnapshotManifest {
     }
 
     /**
-     * True if only the pages newer than the base's epoch are stored.
+     * True if some live pages are stored in older snapshots.
      *
      * @return true if incremental.
      */
@@ -220,8 +239,28 @@ public final class SnapshotManifest {
      * @return bytes.
      */
     public long storedBytes() {
-        final long holes = PageFile.lengthBytes(layout.header()) - PageFile.position(pages.storedPages(), pages.pageSize());
+        final long holes = layout.header().isDense() ? 0 :
+            PageFile.lengthBytes(layout.header()) - PageFile.position(pages.storedPages(), pages.pageSize());
         return lengthBytes() - holes;
+    }
+
+    /** Bytes of page records and machine files, without headers and indexes. */
+    long contentBytes() {
+        final long pageBytes = layout.header().hasRecords() ? lengthBytes(PageFile.FILE_NAME) - PageFile.HEADER_LENGTH :
+            (long)pages.storedPages() * pages.pageSize();
+        return Math.max(0, pageBytes) + machineBytes();
+    }
+
+    long machineBytes() {
+        return lengthBytes(MachineFiles.DIRECTORY + '/');
+    }
+
+    private long lengthBytes(final String prefix) {
+        long sum = 0;
+        for (final SnapshotFile file : files) {
+            sum += file.name().startsWith(prefix) ? file.lengthBytes() : 0;
+        }
+        return sum;
     }
 
     /** What the files must be. */
@@ -272,6 +311,8 @@ public final class SnapshotManifest {
         PageImage pages;
         SnapshotBase base;
         SnapshotBase replaced;
+        String oldest;
+        long liveRecordBytes;
         List<SnapshotFile> files = List.of();
 
         /** What the page files begin with; pages and base must be known. */

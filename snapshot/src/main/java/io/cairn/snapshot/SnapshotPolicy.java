@@ -1,5 +1,12 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.plan.Measurements;
+import io.cairn.snapshot.plan.Plan;
+import io.cairn.snapshot.plan.PlanLimits;
+import io.cairn.snapshot.plan.Planner;
+import io.cairn.snapshot.plan.Reason;
+import io.cairn.snapshot.plan.SnapshotHistory;
+
 /**
  * Decides when the next snapshot is due: entries, log bytes, log bytes relative to the last snapshot's size, time, or on demand, whichever comes
  * first. A value of 0 switches a trigger off.
@@ -11,7 +18,10 @@ package io.cairn.snapshot;
  * <p>Log bytes are a monotone position (bytes ever appended), not the size of a directory, so that releasing log does not move the trigger.
  *
  * <p>Owner: the thread that drives the Snapshotter. Not thread safe.
+ *
+ * @deprecated the engine also plans for the replay time and the free space. This is a view of its planner that knows only the triggers.
  */
+@Deprecated
 public final class SnapshotPolicy {
     /** What made a snapshot due. */
     public enum Trigger {
@@ -35,31 +45,10 @@ public final class SnapshotPolicy {
         REPLAY
     }
 
-    private static final long NS_PER_MS = 1_000_000L;
-    /** Writes are refused once changed pages fill the cache, so a disk that has room again must be noticed soon. */
-    private static final long DIRTY_BACK_OFF_MAX_NS = 4_000 * NS_PER_MS;
-
-    private final long entries;
-    private final long bytes;
-    private final int ratioPercent;
-    private final long ratioFloorBytes;
-    private final long intervalNs;
-    private final long backOffMinNs;
-    private final long backOffMaxNs;
-
-    private long lastIndex;
-    private long lastLogBytes;
-    private long lastSnapshotBytes;
-    private long lastTimeNs;
-    private long backOffNs;
-    private long failedNs;
-    private boolean backingOff;
-    private boolean inProgress;
-    private boolean demanded;
-    private boolean logFull;
-    private boolean dirty;
-    private boolean replayLong;
-    private int failures;
+    private final PlanLimits limits;
+    private final SnapshotHistory history;
+    private final Measurements now = new Measurements();
+    private final Plan plan = new Plan();
 
     /**
      * A policy; the settings are validated here, once.
@@ -69,18 +58,14 @@ public final class SnapshotPolicy {
      * @throws IllegalArgumentException naming the value that is wrong.
      */
     public SnapshotPolicy(final Settings settings, final long nowNs) {
-        entries = notNegative("entries", settings.entries);
-        bytes = notNegative("bytes", settings.bytes);
-        ratioPercent = (int)notNegative("ratioPercent", settings.ratioPercent);
-        ratioFloorBytes = notNegative("ratioFloorBytes", settings.ratioFloorBytes);
-        intervalNs = notNegative("intervalNs", settings.intervalNs);
-        backOffMinNs = notNegative("backOffMinNs", settings.backOffMinNs);
-        backOffMaxNs = settings.backOffMaxNs;
-        if (backOffMaxNs < backOffMinNs) {
+        limits = new PlanLimits(
+            notNegative("entries", settings.entries), notNegative("bytes", settings.bytes), (int)notNegative("ratioPercent", settings.ratioPercent),
+            notNegative("ratioFloorBytes", settings.ratioFloorBytes), notNegative("intervalNs", settings.intervalNs), 0, 0, false, false);
+        if (settings.backOffMaxNs < notNegative("backOffMinNs", settings.backOffMinNs)) {
             throw new IllegalArgumentException(
-                "backOffMaxNs=" + backOffMaxNs + " is below backOffMinNs=" + backOffMinNs + ": give at least the same value");
+                "backOffMaxNs=" + settings.backOffMaxNs + " is below backOffMinNs=" + settings.backOffMinNs + ": give at least the same value");
         }
-        lastTimeNs = nowNs;
+        history = new SnapshotHistory(settings.backOffMinNs, settings.backOffMaxNs, nowNs);
     }
 
     /**
@@ -92,11 +77,8 @@ public final class SnapshotPolicy {
      * @param nowNs         monotonic time.
      */
     public void restored(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        lastIndex = index;
-        lastLogBytes = logBytes;
-        lastSnapshotBytes = snapshotBytes;
-        lastTimeNs = nowNs;
-        replayLong = false;
+        history.restored(index, logBytes, snapshotBytes, nowNs);
+        now.isFailing = false;
     }
 
     /**
@@ -109,8 +91,7 @@ public final class SnapshotPolicy {
      * @param nowNs   monotonic time.
      */
     public void countsSince(final long sinceMs, final long epochMs, final long nowNs) {
-        final boolean isWithin = sinceMs <= epochMs && epochMs - sinceMs < intervalNs / NS_PER_MS;
-        lastTimeNs = nowNs - (isWithin ? (epochMs - sinceMs) * NS_PER_MS : intervalNs);
+        history.countsSince(sinceMs, epochMs, limits.intervalNs(), nowNs);
     }
 
     /**
@@ -119,7 +100,7 @@ public final class SnapshotPolicy {
      * @param index last included index of the newest snapshot, 0 when there is none.
      */
     public void newest(final long index) {
-        lastIndex = Math.min(lastIndex, index);
+        history.newest(index);
     }
 
     /**
@@ -128,7 +109,7 @@ public final class SnapshotPolicy {
      * @param value counts until it is said otherwise.
      */
     public void logFull(final boolean value) {
-        logFull = value;
+        now.isLogFull = value;
     }
 
     /**
@@ -137,12 +118,12 @@ public final class SnapshotPolicy {
      * @param value counts until it is set again.
      */
     public void dirty(final boolean value) {
-        dirty = value;
+        now.isCacheDirty = value;
     }
 
     /** Asks for a snapshot to shorten the replay. Unlike a demand it respects the back-off, and a snapshot in progress satisfies it. */
     public void shortenReplay() {
-        replayLong = true;
+        now.isFailing = true;
     }
 
     /**
@@ -151,12 +132,12 @@ public final class SnapshotPolicy {
      * @return what {@link #dirty(boolean)} was told last.
      */
     public boolean isDirty() {
-        return dirty;
+        return now.isCacheDirty;
     }
 
     /** Asks for a snapshot as soon as none is in progress; it is forgotten when nothing was applied since the last one. */
     public void demand() {
-        demanded = true;
+        history.demand();
     }
 
     /**
@@ -168,47 +149,17 @@ public final class SnapshotPolicy {
      * @return the first trigger that fires, or {@link Trigger#NONE}.
      */
     public Trigger evaluate(final long appliedIndex, final long logBytes, final long nowNs) {
-        if (inProgress) {
+        history.measure(appliedIndex, logBytes, nowNs, now);
+        Planner.plan(limits, now, plan);
+        if (plan.action != Plan.Action.SNAPSHOT) {
             return Trigger.NONE;
         }
-        final long entriesSince = appliedIndex - lastIndex;
-        if (entriesSince <= 0) {
-            demanded = false;
-            return Trigger.NONE;
-        }
-        if (demanded) {
-            return Trigger.ON_DEMAND;
-        }
-        if (backingOff && nowNs - failedNs < (dirty ? Math.min(backOffNs, DIRTY_BACK_OFF_MAX_NS) : backOffNs)) {
-            return Trigger.NONE;
-        }
-
-        final long bytesSince = logBytes - lastLogBytes;
-        if (entries > 0 && entriesSince >= entries) {
-            return Trigger.ENTRIES;
-        }
-        if (bytes > 0 && bytesSince >= bytes) {
-            return Trigger.BYTES;
-        }
-        if (ratioPercent > 0 && bytesSince >= ratioFloorBytes && bytesSince / 100.0 >= lastSnapshotBytes / 10_000.0 * ratioPercent) {
-            return Trigger.RATIO;
-        }
-        if (intervalNs > 0 && nowNs - lastTimeNs >= intervalNs) {
-            return Trigger.TIME;
-        }
-        if (logFull) {
-            return Trigger.LOG_FULL;
-        }
-        if (dirty) {
-            return Trigger.DIRTY;
-        }
-        return replayLong ? Trigger.REPLAY : Trigger.NONE;
+        return plan.reason == Reason.RETRY ? Trigger.REPLAY : Trigger.valueOf(plan.reason.name());
     }
 
     /** A snapshot has begun: nothing is due until it is published, failed or cancelled. A demand made so far is served by it. */
     public void begun() {
-        inProgress = true;
-        demanded = false;
+        history.begun();
     }
 
     /**
@@ -220,11 +171,8 @@ public final class SnapshotPolicy {
      * @param nowNs         monotonic time.
      */
     public void published(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        restored(index, logBytes, snapshotBytes, nowNs);
-        inProgress = false;
-        backingOff = false;
-        backOffNs = 0;
-        failures = 0;
+        history.published(index, logBytes, snapshotBytes, nowNs);
+        now.isFailing = false;
     }
 
     /**
@@ -233,16 +181,12 @@ public final class SnapshotPolicy {
      * @param nowNs monotonic time.
      */
     public void failed(final long nowNs) {
-        inProgress = false;
-        failures++;
-        backOffNs = backOffNs == 0 ? backOffMinNs : Math.min(backOffMaxNs, backOffNs > (backOffMaxNs >> 1) ? backOffMaxNs : backOffNs << 1);
-        failedNs = nowNs;
-        backingOff = true;
+        history.failed(nowNs);
     }
 
     /** A snapshot was cancelled, which is nobody's fault: no back-off. */
     public void cancelled() {
-        inProgress = false;
+        history.cancelled();
     }
 
     /**
@@ -251,7 +195,7 @@ public final class SnapshotPolicy {
      * @return 0 after a success.
      */
     public int failures() {
-        return failures;
+        return history.failures();
     }
 
     private static long notNegative(final String name, final long value) {

@@ -19,6 +19,7 @@ public final class SnapshotRequest {
     Pin pin;
     MachineSnapshot machineSnapshot = MachineSnapshot.IN_TABLES;
     boolean incremental = true;
+    int formatVersionMax = SnapshotManifest.FORMAT_VERSION;
 
     /**
      * The state as of an index.
@@ -92,8 +93,19 @@ public final class SnapshotRequest {
     }
 
     /**
+     * Keeps the snapshot readable for older programs. It is still never older in format than its base, or than its pages need.
+     *
+     * @param value 2 to {@link SnapshotManifest#FORMAT_VERSION}, which is the default.
+     * @return this.
+     */
+    public SnapshotRequest formatVersionMax(final int value) {
+        formatVersionMax = Math.max(2, Math.min(SnapshotManifest.FORMAT_VERSION, value));
+        return this;
+    }
+
+    /**
      * Whether storing only what changed since the state's last snapshot is good enough. A full one is written all the same when there is none to
-     * build on, when the chain is full, or when most pages changed.
+     * build on, or when most pages changed.
      *
      * @param value false = full.
      * @return this.

@@ -3,7 +3,6 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.directory.Leftovers;
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
-import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.wal.io.StorageIo;
 
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ import java.util.function.Consumer;
 final class SnapshotShelf {
     final SnapshotCatalog catalog = new SnapshotCatalog();
     final SnapshotDirectory directory;
-    final SparePageFiles spares;
     final Leftovers leftovers;
     final List<String> damaged = new ArrayList<>();
     /** Those of {@link #damaged} that an earlier run has set aside, oldest first. */
@@ -31,7 +29,7 @@ final class SnapshotShelf {
     /** Received snapshots that no state descends from yet. The sender has them, so they are nobody's last chain. */
     private final List<String> received = new ArrayList<>();
     private final long trailingEntries;
-    private final boolean keepsFallback;
+    private final SnapshotContext context;
     private SnapshotManifest lineage;
     /** The log may have been compacted up to this index. */
     private long releasedIndex;
@@ -41,6 +39,7 @@ final class SnapshotShelf {
     private volatile long newestIndex;
     private volatile long newestBytes;
     private volatile long allBytes;
+    private volatile long chainBytes;
     private volatile SnapshotManifest newest;
     private volatile long errorCount;
     private volatile long damagedCount;
@@ -51,11 +50,10 @@ final class SnapshotShelf {
     private String lastFailure;
 
     SnapshotShelf(final StorageIo io, final SnapshotContext context) {
-        spares = new SparePageFiles(io, context.removal() == null ? io::delete : context.removal()::delete, context.dir(), this::onRemovalFailed);
-        directory = new SnapshotDirectory(io, spares::retire, context.dir());
+        this.context = context;
+        directory = new SnapshotDirectory(io, context.removal() == null ? io::delete : context.removal()::delete, context.dir());
         leftovers = new Leftovers(io, context.dir(), directory);
         trailingEntries = context.trailingEntries();
-        keepsFallback = context.fallback();
     }
 
     /** What the next increment may be built on: the snapshot that the state in memory was written to or restored from last; null if there is none. */
@@ -77,7 +75,13 @@ final class SnapshotShelf {
         refresh();
     }
 
-    void addReceived(final SnapshotManifest manifest) {
+    /** The state in memory does not descend from a received snapshot. A part changes nothing until the one that needs it is here. */
+    void addReceived(final SnapshotManifest manifest, final boolean isPart) {
+        if (isPart) {
+            catalog.markReceivedPart(manifest.name());
+        } else {
+            lineage = null;
+        }
         received.add(manifest.name());
         add(manifest);
     }
@@ -86,18 +90,20 @@ final class SnapshotShelf {
         newest = catalog.newest();
         newestIndex = newest == null ? 0 : newest.index();
         newestBytes = newest == null ? 0 : newest.storedBytes();
-        releasableIndex = keepsFallback ? catalog.releasableIndex(trailingEntries) : Math.max(0, newestIndex - trailingEntries);
+        releasableIndex = context.fallback() ? catalog.releasableIndex(trailingEntries) : Math.max(0, newestIndex - trailingEntries);
         releasedIndex = Math.max(releasedIndex, releasableIndex);
         measure();
     }
 
     private void measure() {
-        allBytes = catalog.all().stream().mapToLong(SnapshotManifest::storedBytes).sum();
+        chainBytes = newest == null ? 0 : catalog.chain(newest).stream().mapToLong(SnapshotManifest::storedBytes).sum();
+        allBytes = catalog.withParts().stream().mapToLong(SnapshotManifest::storedBytes).sum();
     }
 
     /** Its directory is gone; nothing was built on it. */
     void removed(final String name) {
         catalog.remove(name);
+        newest = catalog.newest();
         measure();
     }
 
@@ -115,7 +121,7 @@ final class SnapshotShelf {
             }
             broken = catalog.broken();
         }
-        if (lineage != null && catalog.get(lineage.name()) == null) {
+        if (lineage != null && (catalog.get(lineage.name()) == null || catalog.chain(lineage) == null)) {
             lineage = null;
         }
         refresh();
@@ -177,7 +183,7 @@ final class SnapshotShelf {
         damageListener.accept(finding);
     }
 
-    /** @param message null if the merge has found damage, which is reported as such. */
+    /** @param message null if the step of a compaction has found damage, which is reported as such. */
     void onMergeFailed(final String message) {
         failedMergeCount++;
         error(message);
@@ -231,6 +237,11 @@ final class SnapshotShelf {
     /** Null where there is none. */
     SnapshotManifest newest() {
         return newest;
+    }
+
+    /** Of the newest snapshot and what it needs. */
+    long chainBytes() {
+        return chainBytes;
     }
 
     long allBytes() {

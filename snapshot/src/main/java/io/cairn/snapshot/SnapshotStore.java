@@ -5,7 +5,6 @@ import io.cairn.snapshot.ManifestText.ManifestException;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.directory.Leftovers;
 import io.cairn.snapshot.directory.SnapshotNames;
-import io.cairn.snapshot.directory.SparePageFiles;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.wal.io.IoBudget;
@@ -17,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The snapshots of one node: opened, restored, written one at a time, merged, retained.
+ * The snapshots of one node: opened, restored, written one at a time, cleaned, retained.
  *
  * <p>Owner: whoever opens it, then the Snapshotter; {@link #releasableIndex()}, {@link #newestIndex()} and the counts may be read by any thread.
  */
@@ -57,9 +56,7 @@ public final class SnapshotStore implements AutoCloseable {
         io.createDirectories(context.dir());
         final List<String> names = io.list(context.dir());
         for (final String name : names) {
-            if (SparePageFiles.DIRECTORY.equals(name)) {
-                shelf.spares.deleteLeftovers();
-            } else if (Leftovers.isLeftover(name)) {
+            if (Leftovers.isLeftover(name)) {
                 shelf.onRemovalFailed(shelf.directory.removeOrphan(name));
                 shelf.leftovers.suspect();
             } else if (SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED)) {
@@ -100,6 +97,15 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public List<SnapshotManifest> list() {
         return shelf.catalog.all();
+    }
+
+    /**
+     * As {@link #list()}, with those that can no longer be restored themselves and only hold pages of newer ones.
+     *
+     * @return oldest first.
+     */
+    public List<SnapshotManifest> listWithParts() {
+        return shelf.catalog.withParts();
     }
 
     /**
@@ -181,7 +187,7 @@ public final class SnapshotStore implements AutoCloseable {
     public List<SnapshotFinding> verify(final SnapshotManifest manifest) {
         final List<SnapshotFinding> found = new ArrayList<>(new SnapshotVerifier(io).findDamage(context.dir(), manifest.name()));
         if (!found.isEmpty() && shelf.catalog.get(manifest.name()) != null) {
-            upkeep.cancelMerge();
+            upkeep.cancelRewrite();
             shelf.drop(List.of(manifest.name()), found);
         }
         return found;
@@ -205,7 +211,7 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Begins to write a snapshot. One at a time; a merge in progress goes on beside an increment of format 2, and is cancelled otherwise.
+     * Begins to write a snapshot. One at a time; it cancels the step of a compaction that is in progress, and takes one itself.
      *
      * @param request what to persist; its pin and machine snapshot are taken over, also when this throws.
      * @return driven by {@link SnapshotWriter#doWork} until {@link SnapshotWriter#isDone()}.
@@ -215,7 +221,7 @@ public final class SnapshotStore implements AutoCloseable {
         if (writer == null) {
             upkeep.setAsideDamaged();
         }
-        return begin(request, base(request), true);
+        return begin(request, chainOf(request, upkeep.mayReadChain() ? shelf.lineage() : null), true);
     }
 
     /**
@@ -228,10 +234,10 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws SnapshotException if it cannot begin.
      */
     public SnapshotWriter beginBeside(final SnapshotRequest request, final SnapshotManifest restored) {
-        return begin(request, baseOf(request, shelf.catalog.get(restored.name())), false);
+        return begin(request, chainOf(request, shelf.catalog.get(restored.name())), false);
     }
 
-    private SnapshotWriter begin(final SnapshotRequest request, final SnapshotManifest base, final boolean isInUse) {
+    private SnapshotWriter begin(final SnapshotRequest request, final List<SnapshotManifest> chain, final boolean isInUse) {
         String refusal = null;
         if (request.pin == null || request.tables == null || request.pin.root() == null) {
             refusal = "a snapshot was requested without a pinned root: call pages(tables, pin) with a pin that is held";
@@ -250,11 +256,12 @@ public final class SnapshotStore implements AutoCloseable {
         try {
             // A damaged snapshot with a higher index would be preferred to this one at the next start.
             shelf.renameRejected(request.index);
-            upkeep.onSnapshotBegun(base != null && isInUse);
+            upkeep.cancelRewrite();
             cached.onBegun(request.tables.arena());
             request.createdMs = shelf.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
-            final SnapshotWriter.Listener listener = writerListener(request.index, request.tables.arena(), isInUse);
-            writer = new SnapshotWriter(context, buffers(), request, base, shelf.spares, listener);
+            final SnapshotWriter.Listener listener = writerListener(request.tables.arena(), isInUse);
+            writer = new SnapshotWriter(context, buffers(), request, chain, upkeep.chain, listener);
+            upkeep.onWriter(writer);
             return writer;
         } catch (final RuntimeException e) {
             request.pin.release();
@@ -263,19 +270,8 @@ public final class SnapshotStore implements AutoCloseable {
         }
     }
 
-    private SnapshotManifest base(final SnapshotRequest request) {
-        return baseOf(request, shelf.lineage());
-    }
-
-    private SnapshotManifest baseOf(final SnapshotRequest request, final SnapshotManifest lineage) {
-        if (!request.incremental || lineage == null) {
-            return null;
-        }
-        final List<SnapshotManifest> chain = shelf.catalog.chain(lineage);
-        // A merge in progress is about to shorten the chain.
-        final boolean isMerging = upkeep.isMerging() && SnapshotMerger.canRunBesideSnapshots(lineage.formatVersion());
-        final int incrementsMax = Math.min(isMerging ? Integer.MAX_VALUE : context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX);
-        return chain == null || chain.size() > incrementsMax ? null : lineage;
+    private List<SnapshotManifest> chainOf(final SnapshotRequest request, final SnapshotManifest lineage) {
+        return request.incremental && lineage != null ? shelf.catalog.chain(lineage) : null;
     }
 
     /** Frees the buffers for writing until the next snapshot begins, for a process with many stores. Does nothing while one is written. */
@@ -293,11 +289,11 @@ public final class SnapshotStore implements AutoCloseable {
         return buffers;
     }
 
-    private SnapshotWriter.Listener writerListener(final long index, final PageArena arena, final boolean isInUse) {
+    private SnapshotWriter.Listener writerListener(final PageArena arena, final boolean isInUse) {
         return new SnapshotWriter.Listener() {
             @Override
-            public boolean prefersFull(final SnapshotManifest base, final int formatVersion, final long changedBytes, final long liveBytes) {
-                return upkeep.prefersFull(base, index, formatVersion, changedBytes, liveBytes);
+            public void onCleaningFailed(final RuntimeException cause) {
+                upkeep.onCleaningFailed(cause);
             }
 
             @Override
@@ -311,12 +307,13 @@ public final class SnapshotStore implements AutoCloseable {
                 shelf.add(manifest);
                 cached.onPublished(arena, manifest);
                 shelf.renameRejected(-1);
-                upkeep.retry();
+                upkeep.onPublished();
             }
 
             @Override
             public void onDone() {
                 writer = null;
+                upkeep.onWriter(null);
                 shelf.leftovers.suspect();
             }
         };
@@ -332,7 +329,7 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public SnapshotInstaller install(final byte[] manifestText) {
         final SnapshotManifest manifest = parse(manifestText);
-        return install(manifest, manifest.index());
+        return install(manifest, manifest.index(), true);
     }
 
     /**
@@ -343,11 +340,25 @@ public final class SnapshotStore implements AutoCloseable {
      * @return takes the chunks.
      */
     public SnapshotInstaller install(final SnapshotManifest manifest, final long topIndex) {
+        return install(manifest, topIndex, manifest.index() == topIndex);
+    }
+
+    /**
+     * As {@link #install(SnapshotManifest, long)}. After a compaction several elements of a chain have the same index, so that does not identify
+     * the top.
+     *
+     * @param manifest of the sender.
+     * @param topIndex last index included in what the chain ends with.
+     * @param isTop    true for the last element, whose chain must be complete.
+     * @return takes the chunks.
+     */
+    public SnapshotInstaller install(final SnapshotManifest manifest, final long topIndex, final boolean isTop) {
         SnapshotReader.checkOwner(context, manifest);
         if (installer != null) {
             throw new SnapshotException("the snapshot " + installer.manifest().name() + " is being received: wait until it is done, or cancel it");
         }
-        if (topIndex <= newestIndex()) {
+        final SnapshotManifest base = manifest.isIncremental() ? shelf.catalog.base(manifest) : null;
+        if (topIndex < newestIndex() || topIndex == newestIndex() && (base == null || base != shelf.catalog.newest())) {
             throw new SnapshotException("there is a snapshot of index " + newestIndex() + " already, " + manifest.name() + " would add nothing");
         }
         // One that was set aside under this name is what the one that comes replaces.
@@ -359,9 +370,10 @@ public final class SnapshotStore implements AutoCloseable {
         } catch (final StorageException e) {
             throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
         }
-        shelf.spares.makeRoom(manifest.lengthBytes() + context.spaceReserveBytes());
-        shelf.spares.release();
-        final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, installPace, this::onInstalled);
+        upkeep.cancelRewrite();
+        upkeep.removeEarlyPartsAfter(base);
+        final boolean isPart = !isTop && shelf.catalog.chain(manifest) == null;
+        final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, isPart, installPace, done -> onInstalled(done, isPart));
         installer = begun;
         begun.open();
         return begun;
@@ -407,7 +419,7 @@ public final class SnapshotStore implements AutoCloseable {
         if (manifests == null) {
             throw new SnapshotException("a base of the snapshot " + manifest.name() + " is missing");
         }
-        upkeep.cancelMerge();
+        upkeep.cancelRewrite();
         try (SnapshotChain chain = SnapshotReader.open(context, manifests)) {
             final LoadedSnapshot loaded = new SnapshotReader(context, installPace).restore(manifest, factory, chain);
             if (loaded == null) {
@@ -450,13 +462,11 @@ public final class SnapshotStore implements AutoCloseable {
         return new SnapshotLease(context.dir(), chain, shelf.leased, upkeep::retry);
     }
 
-    private void onInstalled(final SnapshotManifest manifest) {
+    private void onInstalled(final SnapshotManifest manifest, final boolean isPart) {
         installer = null;
         shelf.leftovers.suspect();
         if (manifest != null) {
-            // The state in memory does not descend from it.
-            shelf.descend(null);
-            shelf.addReceived(manifest);
+            shelf.addReceived(manifest, isPart);
             upkeep.retry();
         }
     }
@@ -471,19 +481,18 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * One slice of background work other than writing a snapshot: deleting what retention gave up, merging a chain. While a snapshot is being
-     * written, only a merge goes on. Failures are counted and kept in {@link #lastError()}; none is thrown.
+     * One slice of background work other than writing a snapshot: deleting what retention gave up, and compacting. Both wait while a
+     * snapshot is being written. Failures are counted and kept in {@link #lastError()}; none is thrown.
      *
      * @param nowNs monotonic time, for the rate limit.
      * @return 0 when there is nothing to do now.
      */
     public int doWork(final long nowNs) {
         final int cacheWork = cached.doWork(nowNs, writer != null && !writer.waitsForRate(nowNs));
-        if (writer == null && installer == null && !upkeep.isMerging()) {
+        if (writer == null && installer == null && !upkeep.isRewriting()) {
             shelf.leftovers.doWork(nowNs);
         }
-        // Beside a snapshot, only a merge may claim its turn.
-        return writer == null ? cacheWork + upkeep.doWork(nowNs) : upkeep.doWorkBesideSnapshot(nowNs);
+        return writer == null ? cacheWork + upkeep.doWork(nowNs) : 0;
     }
 
     /**
@@ -521,7 +530,7 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public void setAside(final SnapshotFinding finding) {
         if (shelf.catalog.get(finding.snapshot()) != null) {
-            upkeep.cancelMerge();
+            upkeep.cancelRewrite();
             shelf.drop(List.of(finding.snapshot()), new ArrayList<>(List.of(finding)));
         }
         shelf.renameRejected(-1);
@@ -538,18 +547,18 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Removes all that retention has given up, and begins a merge if one is due. Call it before a snapshot that may follow the last one before
+     * Removes all that retention has given up. Call it before a snapshot that may follow the last one before
      * {@link #doWork} has had its turn.
      */
     public void removeExpendable() {
-        cached.followMerges();
+        cached.followRewrites();
         if (writer == null) {
             upkeep.catchUp();
         }
     }
 
     /**
-     * What merges and compacts the snapshots.
+     * What cleans, compacts and removes the snapshots.
      *
      * @return its controls, for the Snapshotter.
      */
@@ -605,6 +614,16 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
+     * The size of the state in the newest snapshot, after compression. Any thread.
+     *
+     * @return 0 when there is none.
+     */
+    public long liveStoredBytes() {
+        final SnapshotManifest newest = shelf.newest();
+        return newest == null ? 0 : newest.liveStoredBytes();
+    }
+
+    /**
      * Whether the system's page cache is too small for the state. Any thread.
      *
      * @return true if the live pages exceed {@link SnapshotContext#memory the memory}.
@@ -632,7 +651,7 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Chains merged since the store was opened. Any thread.
+     * Steps of compactions since the store was opened. Any thread.
      *
      * @return a count.
      */
@@ -641,7 +660,7 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Failed merges and deletions, and damage noticed, since the store was opened; the last message is in {@link #lastError()}. Any thread.
+     * Failed compactions and deletions, and damage noticed, since the store was opened; the last message is in {@link #lastError()}. Any thread.
      *
      * @return a count.
      */
@@ -667,8 +686,7 @@ public final class SnapshotStore implements AutoCloseable {
         if (installer != null) {
             installer.cancel();
         }
-        upkeep.cancelMerge();
-        shelf.spares.release();
+        upkeep.cancelRewrite();
         if (buffers != null) {
             buffers.close();
             buffers = null;

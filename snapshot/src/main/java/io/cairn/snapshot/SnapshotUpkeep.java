@@ -1,9 +1,10 @@
 package io.cairn.snapshot;
 
-import io.cairn.snapshot.SnapshotMerger.DamagedChainException;
 import io.cairn.snapshot.directory.SnapshotNames;
-import io.cairn.snapshot.format.SnapshotBuffers;
+import io.cairn.snapshot.plan.Planner;
+import io.cairn.wal.io.StorageException;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -11,156 +12,222 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Background work on published snapshots: removes what retention gave up, one at a time, and merges the newest chain when {@link MergePolicy} says
- * so. A merge begins only while no snapshot is written, and goes on beside the next ones. Nothing is removed or set aside while a snapshot is written
- * or a merge runs, so both keep the files that they build on.
+ * Background work on published snapshots: removes what retention gave up, one at a time, and takes the steps of a compaction. Both wait while a
+ * snapshot is written, so that one keeps the files that it reads and builds on.
  *
  * <p>Owner: the Snapshotter; the counts may be read by any thread.
  */
 public final class SnapshotUpkeep {
     private static final long UNSETTLED = -1;
-    /** The last snapshot before a close writes at most this many times the size of a small state more than it has to. */
-    private static final int CLOSE_EXTRA_FACTOR = 16;
-    /** A merge writes at least this many bytes for each byte of the increments beside it, so they add at most half the state meanwhile. */
-    private static final int MERGE_BYTES_PER_INCREMENT_BYTE = 2;
+    /** After so many snapshots in a row have failed to read their chain, the next one is written from memory. */
+    private static final int READ_FAILURES_MAX = 3;
+
+    final ChainUpkeep chain;
 
     private final SnapshotContext context;
     private final SnapshotShelf shelf;
-    private final MergePolicy policy;
     private final RateLimit rate;
+    private final boolean isFallbackConfigured;
     private final Set<String> givenUp = new HashSet<>();
-    private SnapshotBuffers buffers;
-    private SnapshotMerger merger;
-    /** Bytes that snapshots have written since the merge began. */
-    private long besideBytes;
-    private String mergeFailedTop;
-    /** Damage that a merge found; acted on when no snapshot is written. */
+
+    private SnapshotWriter writer;
+    private SnapshotRewrite rewrite;
+    private String failedTop;
+    /** Acted on when no snapshot is written. */
     private DamagedChainException damage;
+    private int readFailures;
+    private boolean isFallbackDropped;
     private boolean isIdle;
-    private boolean isClosing;
-    /** No file older than this index is to be kept; 0 unless a compaction was requested. */
-    private long compactionIndex;
+    /** Whether {@link #idle} has begun the compaction. */
+    private boolean isIdleCompaction;
     private long settledAt = UNSETTLED;
+    private SnapshotManifest measured;
+    private long roomBytes;
     private volatile long removedCount;
-    private volatile long mergedCount;
+    private volatile long rewriteCount;
     private volatile long writtenBytes;
+    private volatile long copiedBytes;
 
     SnapshotUpkeep(final SnapshotContext context, final SnapshotShelf shelf) {
         this.context = context;
         this.shelf = shelf;
-        policy = new MergePolicy(context, shelf.catalog);
+        chain = new ChainUpkeep(context, shelf.catalog);
         rate = new RateLimit(context.rateBytesPerSecond());
+        isFallbackConfigured = context.fallback();
     }
 
     /** One slice while no snapshot is written; 0 when there is nothing to do now. */
     int doWork(final long nowNs) {
-        tickSpares(nowNs);
         if (damage != null) {
             setAsideDamaged();
             return 1;
         }
-        if (merger != null) {
-            return context.isHurried() || isMergeLate() || rate.allows(nowNs) ? mergeSlice(nowNs) : 0;
+        if (rewrite != null) {
+            return context.isUnthrottled() || rate.allows(nowNs) ? rewriteSlice(nowNs) : 0;
         }
         // What was looked at and left alone stays so until the catalog changes: an idle store neither searches nor allocates.
         final long changes = shelf.catalog.changes();
         if (changes == settledAt) {
             return 0;
         }
-        if (removeOne() || beginMerge()) {
+        if (removeOne() || beginRewrite()) {
             return 1;
         }
         settledAt = changes;
         return 0;
     }
 
-    /** One slice while a snapshot is written. The snapshot's rate paces the merge. */
-    int doWorkBesideSnapshot(final long nowNs) {
-        tickSpares(nowNs);
-        return merger != null && isMergeLate() ? mergeSlice(nowNs) : 0;
-    }
-
-    private void tickSpares(final long nowNs) {
-        shelf.spares.tick(nowNs, context.isHurried() && compactionIndex == 0 && !isClosing);
-    }
-
-    private boolean isMergeLate() {
-        return merger.bytesWritten() < MERGE_BYTES_PER_INCREMENT_BYTE * besideBytes;
-    }
-
-    /** Removes all that is expendable, and begins a merge that is due and that the next snapshot will not cancel. */
+    /** Before a snapshot: removes all that is expendable. */
     void catchUp() {
         setAsideDamaged();
-        final SnapshotManifest newest = shelf.catalog.newest();
-        final boolean canMergeBeside = newest != null && SnapshotMerger.canRunBesideSnapshots(newest.formatVersion());
-        if (!canMergeBeside) {
-            cancelMerge();
+        while (rewrite == null && removeOne()) {
+            continue;
         }
-        boolean isMore = merger == null;
-        while (isMore) {
-            isMore = removeOne();
-        }
-        if (merger == null && canMergeBeside) {
-            beginMerge();
-        }
+    }
+
+    /** @param value the snapshot that is being written; null once it is done. */
+    void onWriter(final SnapshotWriter value) {
+        writer = value;
     }
 
     /** A snapshot has written some bytes. */
     void onWritten(final long bytes) {
-        besideBytes += bytes;
         writtenBytes += bytes;
     }
 
-    /** A snapshot begins. A merge goes on if that snapshot can be an increment that continues the result. */
-    void onSnapshotBegun(final boolean hasBase) {
-        if (merger != null && !(hasBase && SnapshotMerger.canRunBesideSnapshots(merger.top().formatVersion()))) {
-            cancelMerge();
+    void onPublished() {
+        copiedBytes += writer.copiedBytes();
+        readFailures = 0;
+        retry();
+    }
+
+    /** A snapshot has failed after it began to read its chain. */
+    void onCleaningFailed(final RuntimeException cause) {
+        if (cause instanceof DamagedChainException found) {
+            damage = found;
+            setAsideDamaged();
+        } else if (!(cause instanceof StorageException failure) || isInPublishedFile(failure)) {
+            readFailures++;
         }
     }
 
-    /** Decides for a snapshot that could be an increment. */
-    boolean prefersFull(final SnapshotManifest base, final long index, final int formatVersion, final long changedBytes, final long liveBytes) {
-        final boolean canMergeBeside = SnapshotMerger.canRunBesideSnapshots(formatVersion);
-        // A merge that has ended since the snapshot began may have replaced its base.
-        final List<SnapshotManifest> chain = shelf.catalog.chain(base.index() == shelf.newestIndex() ? shelf.catalog.newest() : base);
-        if (chain != null && isClosing && liveBytes - changedBytes > CLOSE_EXTRA_FACTOR * context.smallStateBytes()) {
-            return false;
-        }
-        final boolean isFull = chain == null || !canMergeBeside && compactionIndex > 0 || (merger == null ?
-            policy.prefersFull(chain, index, changedBytes, liveBytes, canMergeBeside) : policy.isMostlyChanged(changedBytes, liveBytes));
-        if (isFull) {
-            cancelMerge();
-        }
-        return isFull;
+    private boolean isInPublishedFile(final StorageException failure) {
+        final Path dir = failure.path() == null ? null : failure.path().getParent();
+        return dir != null && shelf.catalog.get(String.valueOf(dir.getFileName())) != null;
     }
 
-    /** A new snapshot was published: what failed may be tried again. */
+    /** False if the files of the chain keep failing although they are not known to be damaged. */
+    boolean mayReadChain() {
+        return readFailures < READ_FAILURES_MAX;
+    }
+
+    /** What failed may be tried again. */
     void retry() {
         givenUp.clear();
-        mergeFailedTop = null;
+        failedTop = null;
         settledAt = UNSETTLED;
     }
 
     /**
-     * Lifts the rate limit of snapshots and merges.
+     * Lifts the rate limit of snapshots and compactions.
      *
      * @param value counts until it is set again.
      */
-    public void hurry(final boolean value) {
-        context.hurry(value);
+    public void unthrottle(final boolean value) {
+        context.unthrottled(value);
     }
 
     /**
-     * Lets the fallback of a state that exceeds its cache keep the log instead of its increments. By default it never does.
+     * Bounds what one snapshot copies from older files, so that the rest of the volume stays free. By default only the free space does.
      *
-     * @param value gives the first index from which the log can be replayed, counting releases that are under way.
+     * @param bytes counts until it is set again.
      */
-    public void logStart(final LongSupplier value) {
-        context.logStart(value);
+    public void limitCleaning(final long bytes) {
+        chain.copyBytesMax = bytes;
     }
 
     /**
-     * While the node is idle, the state and its fallback are rewritten if that frees at least the size of the state.
+     * Keeps only the newest snapshot, whatever the context says, to make room on the volume.
+     *
+     * @param value false to keep a fallback again from now on, if the context had one.
+     */
+    public void dropFallback(final boolean value) {
+        if (value != isFallbackDropped) {
+            isFallbackDropped = value;
+            context.fallback(isFallbackConfigured && !value);
+            shelf.refresh();
+            retry();
+        }
+    }
+
+    /**
+     * The room that the newest chain needs to be cleaned from end to end without a fallback. Reads its index if the chain has changed.
+     *
+     * @return bytes; the size of the state if the index cannot be read, or if the format has no cleaning.
+     */
+    public long cleaningRoomBytes() {
+        final SnapshotManifest newest = shelf.catalog.newest();
+        if (newest != measured && writer == null && rewrite == null) {
+            measured = newest;
+            roomBytes = newest == null ? 0 : newest.liveStoredBytes();
+            try {
+                roomBytes = newest == null || !newest.layout().header().hasRecords() ? roomBytes : chain.roomBytes(shelf.catalog.chain(newest));
+            } catch (final DamagedChainException e) {
+                damage = e;
+            } catch (final StorageException unknown) {
+                // The next snapshot reads the same files, and reports the error.
+            }
+        }
+        return roomBytes;
+    }
+
+    /**
+     * What a compaction would free in the newest chain. Any thread.
+     *
+     * @return bytes.
+     */
+    public long deadBytes() {
+        final SnapshotManifest newest = shelf.newest();
+        return newest == null ? 0 : Math.max(0, shelf.chainBytes() - newest.liveStoredBytes() - newest.machineBytes() -
+            SnapshotBuild.overheadBytes(newest.pages().pageCount(), newest.pages().livePages()));
+    }
+
+    /**
+     * What a compaction would free in all: dead pages of the newest chain and of the fallback, and the log between them.
+     *
+     * @return bytes.
+     */
+    public long wasteBytes() {
+        final SnapshotManifest newest = shelf.catalog.newest();
+        if (newest == null) {
+            return 0;
+        }
+        final long neededBytes = (context.fallback() ? 2 : 1) * (shelf.chainBytes() - deadBytes());
+        final SnapshotManifest fallback = context.fallback() ? shelf.catalog.fallback() : null;
+        final long fallbackBytes = fallback == null ? 0 : shelf.catalog.chain(fallback).stream().mapToLong(SnapshotManifest::storedBytes).sum();
+        return Math.max(0, shelf.chainBytes() + fallbackBytes + chain.logBytes(newest.index()) - neededBytes);
+    }
+
+    /**
+     * The most that the snapshot or the step of a compaction in progress has yet to write.
+     *
+     * @return bytes; 0 if there is none, or its pages are not chosen yet.
+     */
+    public long unwrittenBytes() {
+        return writer != null ? writer.bytesLeftMax() : rewrite != null ? Math.max(0, rewrite.bytesExpected() - rewrite.bytesWritten()) : 0;
+    }
+
+    /**
+     * How much of what is in progress is copied from older files, and so is freed there.
+     *
+     * @return bytes.
+     */
+    public long copyingBytes() {
+        return writer != null ? writer.copiedBytes() : rewrite != null ? rewrite.bytesExpected() : 0;
+    }
+
+    /**
+     * While the store is idle, the state and its fallback are compacted if that frees at least the size of the state.
      *
      * @param value counts until it is set again.
      */
@@ -168,30 +235,32 @@ public final class SnapshotUpkeep {
         if (value != isIdle) {
             isIdle = value;
             settledAt = UNSETTLED;
+            if (isIdleCompaction) {
+                compact(0);
+            }
         }
     }
 
     /**
-     * Rewrites the newest snapshot and its fallback until no file of theirs is older than an index.
+     * Cleans the newest snapshot and its fallback until no file of theirs is older than an index.
      *
      * @param index of a snapshot that is published or about to be; 0 withdraws the request.
      */
     public void compact(final long index) {
-        compactionIndex = index;
-        shelf.spares.release();
+        chain.compactionIndex = index;
+        isIdleCompaction = false;
         retry();
     }
 
     /**
      * Progress of {@link #compact}.
      *
-     * @return bytes of pages that it has still to write.
+     * @return about the bytes that it has still to write.
      */
     public long compactionBytesLeft() {
         final SnapshotManifest newest = shelf.catalog.newest();
-        final List<SnapshotManifest> chain = newest == null ? null : shelf.catalog.chain(newest);
-        final long bytes = chain == null ? 0 : policy.rewritesToReach(chain, compactionIndex) * newest.liveBytes();
-        return Math.max(0, bytes - (merger == null ? 0 : merger.bytesWritten()));
+        final long bytes = newest == null ? 0 : chain.compactionBytesLeft(shelf.catalog.chain(newest));
+        return Math.max(0, bytes - (rewrite == null ? 0 : rewrite.bytesWritten()));
     }
 
     /**
@@ -201,8 +270,7 @@ public final class SnapshotUpkeep {
      */
     public boolean isCompacted() {
         final SnapshotManifest newest = shelf.catalog.newest();
-        final List<SnapshotManifest> chain = newest == null ? null : shelf.catalog.chain(newest);
-        return chain != null && policy.rewritesToReach(chain, compactionIndex) == 0;
+        return newest != null && chain.compactedCount(shelf.catalog.chain(newest)) == 0;
     }
 
     /**
@@ -211,29 +279,29 @@ public final class SnapshotUpkeep {
      * @return true if there is nothing to do until the snapshots change.
      */
     public boolean isSettled() {
-        return merger == null && damage == null && settledAt == shelf.catalog.changes();
+        return rewrite == null && damage == null && settledAt == shelf.catalog.changes();
     }
 
     /**
-     * Whether a merge is in progress.
+     * Whether a step of a compaction is in progress.
      *
      * @return true also while it waits for the rate limit.
      */
-    public boolean isMerging() {
-        return merger != null;
+    public boolean isRewriting() {
+        return rewrite != null;
     }
 
-    /** The store is about to be closed: a merge is given up, and a large state is not rewritten where an increment will do. */
+    /** The store is about to be closed: a compaction is given up, and the last snapshot cleans no more than its own size calls for. */
     public void onClosing() {
-        isClosing = true;
-        cancelMerge();
+        chain.isClosing = true;
+        cancelRewrite();
     }
 
-    /** Gives up a merge in progress and removes what it wrote. */
-    public void cancelMerge() {
-        if (merger != null) {
-            merger.cancel();
-            endMerge();
+    /** Gives up the step of a compaction in progress and removes what it wrote. */
+    void cancelRewrite() {
+        if (rewrite != null) {
+            rewrite.cancel();
+            endRewrite();
             settledAt = UNSETTLED;
         }
     }
@@ -243,11 +311,11 @@ public final class SnapshotUpkeep {
     }
 
     long mergedCount() {
-        return mergedCount;
+        return rewriteCount;
     }
 
     /**
-     * What snapshots and merges have written since the store was opened. Any thread.
+     * What snapshots and compactions have written since the store was opened. Any thread.
      *
      * @return bytes.
      */
@@ -255,19 +323,83 @@ public final class SnapshotUpkeep {
         return writtenBytes;
     }
 
+    /**
+     * The part of {@link #writtenBytes()} that published snapshots have copied from older files. Any thread.
+     *
+     * @return bytes.
+     */
+    public long copiedBytes() {
+        return copiedBytes;
+    }
+
+    /**
+     * Lifts the rate limit.
+     *
+     * @param value counts until it is set again.
+     * @deprecated use {@link #unthrottle}.
+     */
+    @Deprecated
+    public void hurry(final boolean value) {
+        unthrottle(value);
+    }
+
+    /**
+     * Has no effect.
+     *
+     * @param value ignored.
+     * @deprecated the fallback is always the snapshot of one cleaning cycle ago.
+     */
+    @Deprecated
+    public void logStart(final LongSupplier value) {
+        // The fallback no longer depends on where the log starts.
+    }
+
+    /**
+     * Whether a step of a compaction is in progress.
+     *
+     * @return as {@link #isRewriting()}.
+     * @deprecated use that.
+     */
+    @Deprecated
+    public boolean isMerging() {
+        return isRewriting();
+    }
+
+    /**
+     * Gives up the step of a compaction in progress.
+     *
+     * @deprecated a snapshot does that by itself; {@code compact(0)} ends a compaction.
+     */
+    @Deprecated
+    public void cancelMerge() {
+        cancelRewrite();
+    }
+
     void setAsideDamaged() {
         if (damage != null) {
-            final DamagedChainException chain = damage;
+            final DamagedChainException found = damage;
             damage = null;
-            cancelMerge();
-            shelf.drop(chain.names().stream().filter(name -> shelf.catalog.get(name) != null).toList(), new ArrayList<>(chain.findings()));
-            shelf.report(chain.findings().get(0));
+            cancelRewrite();
+            shelf.drop(found.names().stream().filter(name -> shelf.catalog.get(name) != null).toList(), new ArrayList<>(found.findings()));
+            shelf.report(found.findings().get(0));
         }
     }
 
+    /** Removes the received parts that a chain does not continue whose newest element so far is the given one, or none. */
+    void removeEarlyPartsAfter(final SnapshotManifest base) {
+        final Set<SnapshotManifest> continued = new HashSet<>();
+        for (SnapshotManifest element = base; element != null; element = element.isIncremental() ? shelf.catalog.base(element) : null) {
+            continued.add(element);
+        }
+        shelf.catalog.earlyParts().stream().filter(part -> !continued.contains(part)).forEach(part -> remove(part.name()));
+    }
+
+    private int retain() {
+        return !isFallbackDropped && (context.fallback() || context.retain() > 2) ? context.retain() : 1;
+    }
+
     boolean removeOne() {
-        final int retain = context.fallback() || context.retain() > 2 ? context.retain() : 1;
-        for (final SnapshotManifest expendable : shelf.catalog.expendable(retain, context.fallback(), shelf.leased)) {
+        for (final SnapshotManifest expendable : shelf.catalog.expendable(retain(), context.fallback(), shelf.leased)) {
             if (!givenUp.contains(expendable.name())) {
                 remove(expendable.name());
                 return true;
@@ -286,10 +418,10 @@ public final class SnapshotUpkeep {
     private boolean isOutlived(final String name) {
         final long index = SnapshotNames.index(name.substring(0, name.length() - SnapshotNames.DAMAGED.length()));
         int newer = 0;
-        for (final SnapshotManifest manifest : shelf.catalog.all()) {
+        for (final SnapshotManifest manifest : shelf.catalog.withParts()) {
             newer += manifest.index() > index ? 1 : 0;
         }
-        return newer >= context.retain();
+        return newer >= retain();
     }
 
     private void remove(final String name) {
@@ -315,83 +447,66 @@ public final class SnapshotUpkeep {
         }
     }
 
-    private boolean beginMerge() {
+    private boolean beginRewrite() {
         final SnapshotManifest newest = shelf.catalog.newest();
-        final List<SnapshotManifest> chain = newest == null || newest.name().equals(mergeFailedTop) ? null : shelf.catalog.chain(newest);
-        if (chain == null) {
+        if (newest == null || newest.name().equals(failedTop) || chain.isClosing) {
             return false;
         }
-        final boolean isCompacting = compactionIndex > 0 && newest.index() >= compactionIndex && policy.rewritesToReach(chain, compactionIndex) > 0;
-        final int count = isCompacting || isIdle && policy.isWorthCompacting(chain) ? chain.size() : policy.elementsToMerge(chain);
-        if (count == 0) {
+        if (isIdle && (chain.compactionIndex == 0 || isIdleCompaction && isCompacted()) &&
+            Planner.isWorthCompacting(wasteBytes(), newest.liveStoredBytes(), context.smallStateBytes() / 4)) {
+            chain.compactionIndex = newest.index();
+            isIdleCompaction = true;
+        }
+        if (chain.compactionIndex == 0 || newest.index() < chain.compactionIndex || isCompacted()) {
             return false;
         }
         try {
-            buffers = new SnapshotBuffers(context.sliceBytes());
-            final long createdMs = shelf.directory.uniqueCreatedMs(newest.index(), newest.term(), newest.createdMs() + 1);
-            merger = new SnapshotMerger(context, buffers, shelf.spares, chain, count, createdMs);
-            besideBytes = 0;
+            rewrite = new SnapshotRewrite(context, shelf, chain, shelf.catalog.chain(newest));
         } catch (final RuntimeException e) {
-            mergeFailed(newest, e);
+            rewriteFailed(newest, e);
         }
         return true;
     }
 
-    private int mergeSlice(final long nowNs) {
+    private int rewriteSlice(final long nowNs) {
         if (!rate.allows(nowNs)) {
             // A slice ahead of the rate leaves no debt.
             rate.reset();
         }
-        final SnapshotManifest top = merger.top();
+        final SnapshotManifest top = rewrite.top();
         try {
-            final long before = merger.bytesWritten();
-            final SnapshotManifest merged = merger.doWork();
-            rate.spent(merger.bytesWritten() - before, nowNs);
-            writtenBytes += merger.bytesWritten() - before;
-            if (merged != null) {
-                endMerge();
-                supersedeIncrements(top, merged);
-                shelf.add(merged);
-                if (shelf.lineage() != null) {
-                    shelf.descend(shelf.lineage().name().equals(top.name()) ? merged : shelf.lineage());
+            final long before = rewrite.bytesWritten();
+            final SnapshotManifest result = rewrite.doWork();
+            rate.spent(rewrite.bytesWritten() - before, nowNs);
+            writtenBytes += rewrite.bytesWritten() - before;
+            if (result != null) {
+                copiedBytes += rewrite.bytesWritten();
+                endRewrite();
+                shelf.add(result);
+                if (shelf.lineage() != null && shelf.lineage().name().equals(top.name())) {
+                    shelf.descend(result);
                 }
-                mergedCount++;
+                rewriteCount++;
             }
         } catch (final RuntimeException e) {
-            mergeFailed(top, e);
+            rewriteFailed(top, e);
         }
         return 1;
     }
 
-    /**
-     * Comes before the merged snapshot can release any log. Crash: increments are removed newest first, so whichever is left becomes the fallback,
-     * and the log reaches back beyond it.
-     */
-    private void supersedeIncrements(final SnapshotManifest top, final SnapshotManifest merged) {
-        final List<SnapshotManifest> chain = shelf.catalog.chain(top);
-        if (chain != null && !merged.isIncremental() && !isIdle && policy.prefersLogToIncrements(chain)) {
-            shelf.catalog.supersede(chain, merged);
-        }
-    }
-
-    private void mergeFailed(final SnapshotManifest top, final RuntimeException e) {
-        endMerge();
-        mergeFailedTop = top.name();
-        if (e instanceof DamagedChainException) {
-            damage = (DamagedChainException)e;
+    private void rewriteFailed(final SnapshotManifest top, final RuntimeException e) {
+        endRewrite();
+        failedTop = top.name();
+        if (e instanceof DamagedChainException found) {
+            damage = found;
             shelf.onMergeFailed(null);
         } else {
-            shelf.onMergeFailed("the chain of " + top.name() + " could not be merged, which is tried again after the next snapshot: " +
-                e.getMessage());
+            shelf.onMergeFailed("the chain of " + top.name() + " could not be compacted, which is tried again later: " + e.getMessage());
         }
     }
 
-    private void endMerge() {
-        merger = null;
+    private void endRewrite() {
+        rewrite = null;
         shelf.leftovers.suspect();
-        if (buffers != null) {
-            buffers.close();
-            buffers = null;
-        }
     }
 }

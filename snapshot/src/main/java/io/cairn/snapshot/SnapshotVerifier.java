@@ -9,6 +9,7 @@ import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageIndex;
+import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
@@ -26,6 +27,8 @@ import java.util.Set;
  * <p>Reads only. Any thread, one at a time.
  */
 public final class SnapshotVerifier {
+    private static final int CATALOG_ATTEMPTS = 2;
+
     private final StorageIo io;
     private final ReadPace pace;
 
@@ -121,7 +124,7 @@ public final class SnapshotVerifier {
             final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
             if (manifest != null) {
                 checkEntries(dir.resolve(name), manifest, findings);
-                checkFiles(dir, dir.resolve(name), manifest, findings);
+                checkFiles(dir, dir.resolve(name), manifest, findings, false);
             }
         } catch (final StorageException e) {
             findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, e.getMessage());
@@ -134,7 +137,7 @@ public final class SnapshotVerifier {
         final Findings findings = new Findings(name);
         final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
         if (manifest != null) {
-            checkFiles(dir, dir.resolve(name), manifest, findings);
+            checkFiles(dir, dir.resolve(name), manifest, findings, false);
         }
         return io.exists(dir.resolve(name)) ? SnapshotFinding.of(findings) : List.of();
     }
@@ -154,18 +157,19 @@ public final class SnapshotVerifier {
      * @param dir   the snapshot directory.
      * @param name  of the snapshot.
      * @param known findings by name, of what was checked before; what is checked now is added, so that a base is read once for all built on it.
-     * @return what is wrong; empty if it can be restored.
+     * @return what is wrong; empty if it can be restored, or is an intact part of newer snapshots.
      */
     public List<SnapshotFinding> verifyChain(final Path dir, final String name, final Map<String, List<SnapshotFinding>> known) {
         final List<SnapshotFinding> found = new ArrayList<>(findings(dir, name, known));
         final SnapshotCatalog catalog = readCatalog(dir, false);
-        String below = base(catalog, name);
+        final SnapshotManifest top = catalog.get(name);
+        String below = top == null || catalog.chain(top) == null && catalog.isPart(top) ? null : base(catalog, name);
         for (int i = 0; below != null && i < SnapshotCatalog.CHAIN_LENGTH_MAX; i++) {
             if (!findings(dir, below, known).isEmpty()) {
                 found.add(new SnapshotFinding(name, "", 0, -1, "it cannot be restored: " + below + ", which it is built on, is damaged"));
                 return found;
             }
-            below = base(catalog, below);
+            below = below.equals(top.oldest()) ? null : base(catalog, below);
         }
         return found;
     }
@@ -201,11 +205,16 @@ public final class SnapshotVerifier {
                 }
             }
         }
+        CatalogReader.markParts(io, dir, catalog);
         return catalog;
     }
 
-    /** Checks every file that a manifest names, wherever its directory is, and that what it is built on is among the snapshots. */
-    void checkFiles(final Path snapshots, final Path dir, final SnapshotManifest manifest, final Findings findings) {
+    /**
+     * Checks every file that a manifest names, wherever its directory is, and that what it is built on is among the snapshots.
+     *
+     * @param mayBePart true if its chain may be incomplete although no newer snapshot is there yet.
+     */
+    void checkFiles(final Path snapshots, final Path dir, final SnapshotManifest manifest, final Findings findings, final boolean mayBePart) {
         try {
             MachineFiles.check(io, dir, manifest.layout(), findings);
         } catch (final StorageException e) {
@@ -215,7 +224,7 @@ public final class SnapshotVerifier {
         if (element != null) {
             try (element) {
                 PageCheck.checkPages(element, pace::onRead);
-                checkBase(snapshots, manifest, element, findings);
+                checkBase(snapshots, manifest, element, mayBePart);
             } catch (final StorageException e) {
                 element.onReadFailed(0, -1, e);
             } catch (final SnapshotException e) {
@@ -227,6 +236,7 @@ public final class SnapshotVerifier {
     private void checkEntries(final Path dir, final SnapshotManifest manifest, final Findings findings) {
         final Set<String> expected = new HashSet<>();
         expected.add(SnapshotManifest.FILE_NAME);
+        expected.add(SnapshotLayout.PART_NAME);
         boolean machine = false;
         for (final SnapshotFile file : manifest.files()) {
             final boolean below = file.name().startsWith(MachineFiles.DIRECTORY + '/');
@@ -247,16 +257,20 @@ public final class SnapshotVerifier {
         }
     }
 
-    private void checkBase(final Path dir, final SnapshotManifest manifest, final ChainElement element, final Findings findings) {
+    private void checkBase(final Path dir, final SnapshotManifest manifest, final ChainElement element, final boolean mayBePart) {
         if (!manifest.isIncremental()) {
             return;
         }
-        final List<SnapshotManifest> chain = readCatalog(dir, true).chain(manifest);
-        if (chain == null) {
-            findings.add(SnapshotManifest.FILE_NAME, 0, -1, "its base snapshot is missing or has changed: base " +
-                manifest.base().orElseThrow().name());
-        } else {
-            checkInherited(dir, chain.get(1), element);
+        SnapshotCatalog catalog = readCatalog(dir, true);
+        // A running node may have published a snapshot and removed this one's oldest file while the directory was read.
+        for (int i = 0; i < CATALOG_ATTEMPTS && !mayBePart && catalog.chain(manifest) == null && !catalog.isPart(manifest); i++) {
+            catalog = readCatalog(dir, true);
+        }
+        if (catalog.chain(manifest) == null && !mayBePart && !catalog.isPart(manifest)) {
+            element.findings().add(
+                SnapshotManifest.FILE_NAME, 0, -1, "its base snapshot is missing or has changed: base " + catalog.missingBase(manifest));
+        } else if (catalog.base(manifest) != null) {
+            checkInherited(dir, catalog.base(manifest), element);
         }
     }
 
@@ -266,6 +280,9 @@ public final class SnapshotVerifier {
             if (index != null) {
                 PageCheck.checkInherited(element, index);
             }
+        } catch (final StorageException e) {
+            // A base that is damaged, or was removed meanwhile, is no damage of this snapshot.
+            FileBytes.requireDamage(io, dir.resolve(base.name()), e);
         }
     }
 }

@@ -7,20 +7,23 @@ import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.RootPages;
 import io.cairn.snapshot.SnapshotManifest.PageImage;
 import io.cairn.snapshot.cache.CachedPages;
-import io.cairn.snapshot.directory.SparePageFiles;
-import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.snapshot.format.PageEncoder;
 import io.cairn.snapshot.format.PageProvider;
+import io.cairn.snapshot.format.PageRecord;
 import io.cairn.snapshot.format.SnapshotBuffers;
-import org.agrona.concurrent.UnsafeBuffer;
+import io.cairn.snapshot.format.SnapshotLayout;
+import org.agrona.CloseHelper;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
  * Writes one snapshot from a pinned root in bounded slices and publishes it. Made by {@link SnapshotStore#begin}.
  *
  * <p>The live pages are found from the lifetimes that the arena records, then written in ascending order of id straight
- * from page memory, so that the file grows from front to back whatever the shape of the trees.
+ * from page memory, so that the file grows from front to back whatever the shape of the trees. The pages that {@link Cleaning} copies from older
+ * files are interleaved with them.
  *
  * <p>Owner: the Snapshotter; {@link #state()}, {@link #bytesWritten()}, {@link #bytesExpected()} may be read and {@link #requestCancel()} be called
  * by any thread.
@@ -55,14 +58,22 @@ public final class SnapshotWriter {
     private final Listener listener;
     private final SnapshotContext context;
     private final SnapshotBuffers buffers;
-    private final SparePageFiles spares;
+    private final ChainUpkeep upkeep;
     private final SnapshotRequest request;
-    private final SnapshotManifest base;
+    /** What the state descends from, the top first; null for a full snapshot. */
+    private final List<SnapshotManifest> chain;
     private final RateLimit rate;
     private final PageProvider provider = this::copyPage;
     private RootPages pages;
     private int nextPageId;
     private SnapshotBuild build;
+    private PageEncoder encoder;
+    /** Null if no file is read. */
+    private Cleaning cleaning;
+    private boolean isCleaning;
+    private int storedPages;
+    private int changedPagesLeft;
+    private long copiedBytesLeft;
     /** Null where the arena has no cache, and once the pages are written. */
     private RetiredPageRelease retired;
     private UnwrittenPages unwritten;
@@ -76,16 +87,15 @@ public final class SnapshotWriter {
     private volatile long bytesExpected;
     private volatile boolean cancelRequested;
 
-    /** Writes relative to {@code base}, or a full one when that is null. */
     SnapshotWriter(
-        final SnapshotContext context, final SnapshotBuffers buffers, final SnapshotRequest request, final SnapshotManifest base,
-        final SparePageFiles spares, final Listener listener) {
-        this.spares = spares;
+        final SnapshotContext context, final SnapshotBuffers buffers, final SnapshotRequest request, final List<SnapshotManifest> chain,
+        final ChainUpkeep upkeep, final Listener listener) {
+        this.upkeep = upkeep;
         this.listener = listener;
         this.context = context;
         this.buffers = buffers;
         this.request = request;
-        this.base = base;
+        this.chain = chain;
         rate = new RateLimit(context.rateBytesPerSecond());
     }
 
@@ -103,7 +113,7 @@ public final class SnapshotWriter {
             cancel();
             return 1;
         }
-        if (context.isHurried()) {
+        if (context.isUnthrottled()) {
             rate.reset();
         }
         if (!rate.allows(nowNs)) {
@@ -111,10 +121,16 @@ public final class SnapshotWriter {
         }
         try {
             final long before = bytesWritten;
-            final boolean walking = state == State.WALKING;
+            final State begun = state;
+            final int pagesBefore = begun == State.PAGES ? build.pages().writtenPages() : 0;
             final int work = step();
             listener.onWritten(bytesWritten - before);
-            rate.spent(walking ? WALK_PAGES * WALK_BYTES : bytesWritten - before, nowNs);
+            // Pages count with their size in memory, because compressing them takes processor time.
+            rate.spent(switch (begun) {
+                case WALKING -> WALK_PAGES * WALK_BYTES;
+                case PAGES -> (long)(build.pages().writtenPages() - pagesBefore) * arena.pageSize();
+                default -> bytesWritten - before;
+            }, nowNs);
             return work;
         } catch (final RuntimeException e) {
             fail(e);
@@ -132,7 +148,7 @@ public final class SnapshotWriter {
     }
 
     boolean waitsForRate(final long nowNs) {
-        return !context.isHurried() && !rate.allows(nowNs);
+        return !context.isUnthrottled() && !rate.allows(nowNs);
     }
 
     /** Gives up and removes everything written; harmless when done. */
@@ -194,7 +210,7 @@ public final class SnapshotWriter {
     }
 
     /**
-     * Bytes it will write in all, as far as known: the machine's own files come on top. Any thread.
+     * An estimate of the bytes that it will write in all; the machine's own files come on top. Any thread.
      *
      * @return bytes; 0 while walking.
      */
@@ -202,15 +218,23 @@ public final class SnapshotWriter {
         return bytesExpected;
     }
 
+    /** The most that the pages which are not written yet can take. */
+    long bytesLeftMax() {
+        return state == State.PAGES ? (long)changedPagesLeft * arena.pageSize() + Math.max(0, copiedBytesLeft) : 0;
+    }
+
+    /** What it copies from older files. */
+    long copiedBytes() {
+        return cleaning == null ? 0 : cleaning.copiedBytes();
+    }
+
     private int step() {
         switch (state) {
             case WALKING:
                 if (walkSlice()) {
-                    build = new SnapshotBuild(context, buffers, describe());
-                    build.open(spares);
+                    open();
                     build.machine().cancelledBy(() -> cancelRequested);
                     retired = arena.memory() instanceof CachedPages cached ? new RetiredPageRelease(cached, build) : null;
-                    unwritten = new UnwrittenPages(build.pages().stored());
                     request.pin.narrow(unwritten);
                     state = State.PAGES;
                 }
@@ -231,6 +255,7 @@ public final class SnapshotWriter {
                     return 1;
                 }
                 bytesWritten += written;
+                bytesExpected = (long)((double)bytesWritten / build.pages().writtenPages() * storedPages);
                 return written;
             case MACHINE:
                 return machineSlice();
@@ -273,7 +298,7 @@ public final class SnapshotWriter {
             buffers.stored().reset(root.pageCount());
         }
         if (nextPageId < root.pageCount()) {
-            final long baseEpoch = base == null ? Long.MIN_VALUE : base.pages().epoch();
+            final long baseEpoch = chain == null ? Long.MIN_VALUE : chain.get(0).pages().epoch();
             for (final int end = (int)Math.min(root.pageCount(), (long)nextPageId + SCAN_PAGES); nextPageId < end; nextPageId++) {
                 if (pages.isAlive(nextPageId) && buffers.live().add(nextPageId) && pages.isNewer(nextPageId, baseEpoch)) {
                     buffers.stored().add(nextPageId);
@@ -294,17 +319,43 @@ public final class SnapshotWriter {
         return false;
     }
 
-    /** Decides between full and incremental, and says what is being written. */
-    private SnapshotManifest.Builder describe() {
+    /** Decides what is stored, and begins the files. */
+    private void open() {
         final FrozenRoot root = request.pin.root();
         final PageBitmap live = buffers.live();
         final PageBitmap stored = buffers.stored();
-        final int formatVersion = PageFormat.version(arena);
-        final boolean incremental = base != null &&
-            !listener.prefersFull(base, formatVersion, (long)stored.cardinality() * arena.pageSize(), (long)live.cardinality() * arena.pageSize());
-        final int storedPages = incremental ? stored.cardinality() : live.cardinality();
+        final SnapshotManifest base = chain == null ? null : chain.get(0);
+        final SnapshotManifest.Builder manifest = describe();
+        manifest.formatVersion = Math.max(PageFormat.version(arena) == 1 ? 1 : request.formatVersionMax, base == null ? 0 : base.formatVersion());
+        encoder = new PageEncoder(arena.pageSize(), manifest.formatVersion);
+        final boolean isInMemory = !arena.memory().exceedsCache();
+        final boolean isFull =
+            base == null || upkeep.prefersFull(chain, request.index, manifest.formatVersion, stored.cardinality(), live.cardinality(), isInMemory);
+        if (isFull) {
+            stored.copyFrom(live);
+        }
+        unwritten = new UnwrittenPages(stored);
+        changedPagesLeft = stored.cardinality();
+        if (!isFull && manifest.formatVersion < SnapshotLayout.RECORDS_VERSION) {
+            manifest.base = ManifestText.reference(base);
+        } else if (!isFull) {
+            isCleaning = true;
+            cleaning = new Cleaning(context, upkeep.usage, chain, live, stored);
+            cleaning.open(upkeep.choose(chain, request.index, cleaning.neededBytes(), changedPagesLeft), encoder);
+            cleaning.describe(manifest);
+            copiedBytesLeft = cleaning.copiedBytes();
+        }
+        storedPages = stored.cardinality();
+        manifest.pages = new PageImage(root.epoch(), root.catalogRoot(), arena.pageSize(), root.pageCount(), live.cardinality(), storedPages);
+        final long rawBytes = (long)changedPagesLeft * arena.pageSize();
+        bytesExpected = copiedBytesLeft + (base != null ? ChainUpkeep.estimatedBytes(base, changedPagesLeft) :
+            manifest.formatVersion < SnapshotLayout.RECORDS_VERSION ? rawBytes : rawBytes / 2);
+        build = new SnapshotBuild(context, buffers, manifest, bytesExpected);
+        build.open();
+    }
+
+    private SnapshotManifest.Builder describe() {
         final SnapshotManifest.Builder manifest = new SnapshotManifest.Builder();
-        manifest.formatVersion = base == null ? formatVersion : Math.max(formatVersion, base.formatVersion());
         manifest.index = request.index;
         manifest.term = request.term;
         manifest.timestampMs = request.timestampMs;
@@ -314,32 +365,35 @@ public final class SnapshotWriter {
         manifest.machineName = context.machineName();
         manifest.machineVersion = context.machineVersion();
         manifest.configuration = request.configuration;
-        manifest.base = incremental ? ManifestText.reference(base) : null;
-        manifest.pages =
-            new PageImage(root.epoch(), root.catalogRoot(), arena.pageSize(), root.pageCount(), live.cardinality(), storedPages);
-        bytesExpected = (long)storedPages * arena.pageSize();
         return manifest;
     }
 
-    private int copyPage(final int pageId, final UnsafeBuffer dst, final int offset) {
-        dst.boundsCheck(offset, arena.pageSize());
-        final long address = dst.addressOffset() + offset;
+    private int copyPage(final int pageId, final long target) {
+        if (cleaning != null && cleaning.contains(pageId)) {
+            final int entry = cleaning.copy(pageId, target);
+            copiedBytesLeft -= PageRecord.length(entry);
+            return entry;
+        }
+        final long address = encoder.pageAddress();
         arena.memory().copyTo(pageId, address);
         if (PageDescriptor.pageId(address) != pageId || PageDescriptor.epoch(address) > request.pin.root().epoch()) {
             throw new SnapshotException("page " + pageId + " in memory says it is page " + PageDescriptor.pageId(address) + " of epoch " +
                 PageDescriptor.epoch(address) + ": the pages in memory are damaged, restart from the last snapshot");
         }
-        final int checksum = Checksums.of(address, arena.pageSize());
         if (retired != null) {
-            retired.onPageWritten(pageId, checksum);
+            retired.onPageWritten(pageId);
         }
-        return checksum;
+        changedPagesLeft--;
+        return encoder.encode(target);
     }
 
     private void fail(final RuntimeException cause) {
         failure = new SnapshotException(
             "the snapshot of index " + request.index + " failed and was removed, the log is kept: " + cause.getMessage(), cause);
         end(State.FAILED);
+        if (isCleaning) {
+            listener.onCleaningFailed(cause);
+        }
     }
 
     private void end(final State last) {
@@ -351,6 +405,10 @@ public final class SnapshotWriter {
     }
 
     private void release() {
+        CloseHelper.quietClose(cleaning);
+        if (encoder != null) {
+            encoder.close();
+        }
         request.pin.release();
         try {
             closeMachineSnapshot();
@@ -369,8 +427,8 @@ public final class SnapshotWriter {
 
     /** The store's side of a writer; no method throws. */
     interface Listener {
-        /** Asked once, if there is a base: should all live pages be written instead of the changed ones? */
-        boolean prefersFull(SnapshotManifest base, int formatVersion, long changedBytes, long liveBytes);
+        /** After {@link #onDone}: it has failed after it began to read the files of its chain. */
+        void onCleaningFailed(RuntimeException cause);
 
         /** A slice was written. */
         void onWritten(long bytes);

@@ -116,7 +116,7 @@ final class MachineFilesTest {
 
     @Test
     void shouldCopyTheMachinesFilesWhenAChainIsMerged() {
-        try (SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(1).conclude())) {
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             for (int i = 1; i <= 2; i++) {
                 final int seed = i;
                 write(store, i, new Recorded(sink -> {

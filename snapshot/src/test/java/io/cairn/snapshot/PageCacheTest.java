@@ -426,7 +426,7 @@ class PageCacheTest {
             }
             store.upkeep().compact(2);
             store.removeExpendable();
-            assertTrue(store.upkeep().isMerging());
+            assertTrue(store.upkeep().isRewriting());
             state.change(new SplittableRandom(3), 4_000, KEYS);
             final long digest = state.digest();
             final SnapshotWriter writer = store.begin(state.request(3).incremental(true));

@@ -92,7 +92,7 @@ final class SnapshotStoreTest {
             final SplittableRandom draw = new SplittableRandom(seed);
             final SimulatedStorageIo disk = new SimulatedStorageIo(seed);
             final SnapshotContext context = context(disk).verifyStructure(seed % 2 == 0)
-                .chainMax(3 + seed % 3).mergeChainLength(seed % 4).retain(2 + seed % 2).conclude();
+                .chainMax(3 + seed % 3).retain(2 + seed % 2).conclude();
             TestState state = new TestState();
             SnapshotStore store = new SnapshotStore(context);
             for (int step = 1; step <= 25; step++) {
@@ -155,7 +155,7 @@ final class SnapshotStoreTest {
     @Test
     void shouldWriteAFullOneWhenTheChainIsFullOrMostPagesChangedOrThereIsNoBase() {
         try (TestState state = new TestState();
-            SnapshotStore store = new SnapshotStore(context(io).chainMax(2).mergeChainLength(0).incrementPercentMax(50).conclude())) {
+            SnapshotStore store = new SnapshotStore(context(io).chainMax(2).incrementPercentMax(50).conclude())) {
             state.change(random, 5000, 3000);
             assertFalse(take(store, state, 1, true).isIncremental());
             for (int i = 2; i <= 3; i++) {
@@ -177,7 +177,7 @@ final class SnapshotStoreTest {
 
     @Test
     void shouldMergeAChainFromItsFilesAndRestoreTheSame() {
-        final SnapshotContext context = context(io).mergeChainLength(3).verifyStructure(true).conclude();
+        final SnapshotContext context = context(io).verifyStructure(true).conclude();
         final long digest;
         try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context)) {
             state.change(random, 3000, 1000);
@@ -228,7 +228,7 @@ final class SnapshotStoreTest {
     /** Increments share their base: the log must reach back to what is left when that is damaged, however many were built on it since. */
     @Test
     void shouldKeepTheLogBehindWhatIsLeftWhenTheBaseOfAChainIsDamaged() {
-        final SnapshotContext context = context(io).chainMax(3).mergeChainLength(0).conclude();
+        final SnapshotContext context = context(io).chainMax(3).conclude();
         final SnapshotManifest base;
         final long releasable;
         try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context)) {
@@ -308,7 +308,7 @@ final class SnapshotStoreTest {
     void shouldSkipEverythingBuiltOnADamagedSnapshot() {
         final long digest;
         final List<SnapshotManifest> chain = new ArrayList<>();
-        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(0).conclude())) {
+        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             state.change(random, 2000, 500);
             chain.add(take(store, state, 1, true));
             digest = state.digest();
@@ -567,7 +567,7 @@ final class SnapshotStoreTest {
 
     @Test
     void shouldFailTheMergeAndGoOnWhenTheChainIsDamaged() {
-        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(2).conclude())) {
+        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             state.change(random, 1000, 300);
             final SnapshotManifest first = take(store, state, 1, false);
             state.change(random, 10, 300);
@@ -591,7 +591,7 @@ final class SnapshotStoreTest {
     @Test
     void shouldAllocateNothingWhileThereIsNothingToTidy() {
         final ThreadMXBean threads = (ThreadMXBean)ManagementFactory.getThreadMXBean();
-        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(4).conclude())) {
+        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             for (int index = 1; index <= 3; index++) {
                 state.change(random, 200, 300);
                 take(store, state, index, true);

@@ -87,7 +87,7 @@ class SnapshotUpkeepTest {
             take(store, state, index, true);
         }
         store.removeExpendable();
-        assertTrue(store.upkeep().isMerging());
+        assertTrue(store.upkeep().isRewriting());
         overwrite(5);
         final SnapshotManifest top = take(store, state, 4, true);
         settle(store);
@@ -112,7 +112,7 @@ class SnapshotUpkeepTest {
 
     @Test
     void shouldContinueAMergedSnapshotWithAnIncrementThatWasWrittenMeanwhile() {
-        try (SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(2).fallback(false).conclude())) {
+        try (SnapshotStore store = new SnapshotStore(context(io).fallback(false).conclude())) {
             final SnapshotManifest top = mergeBesideAnIncrement(store);
             assertEquals(List.of(3L, 4L), store.list().stream().map(SnapshotManifest::index).toList());
             assertFalse(io.exists(DIR.resolve(top.base().orElseThrow().name())));
@@ -126,7 +126,7 @@ class SnapshotUpkeepTest {
 
     @Test
     void shouldReturnToTheOldChainWhenTheMergedSnapshotIsDamaged() {
-        try (SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(2).conclude())) {
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             mergeBesideAnIncrement(store);
             assertEquals(3, store.releasableIndex());
             final SnapshotManifest merged = store.list().get(3);
@@ -139,7 +139,7 @@ class SnapshotUpkeepTest {
 
     @Test
     void shouldWriteFormatOneWhileThePagesAreRestrictedToIt() {
-        try (TestState old = TestState.ofFormatOne(); SnapshotStore store = new SnapshotStore(context(io).mergeChainLength(1).conclude())) {
+        try (TestState old = TestState.ofFormatOne(); SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             old.change(random, 1000, 300);
             take(store, old, 1, true);
             old.change(random, 10, 300);

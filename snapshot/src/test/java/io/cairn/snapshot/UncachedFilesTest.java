@@ -66,7 +66,7 @@ final class UncachedFilesTest {
 
     private SnapshotStore newStore() {
         return new SnapshotStore(new SnapshotContext().dir(dir).storageIo(new MappedStorageIo()).clusterId(42).spaceReserveBytes(0)
-            .rateBytesPerSecond(0).incrementPercentMax(100).mergeChainLength(2).fallback(false).verifyStructure(true).memory(4096, 4096).conclude());
+            .rateBytesPerSecond(0).incrementPercentMax(100).fallback(false).verifyStructure(true).memory(4096, 4096).conclude());
     }
 
     private static TestState newState(final int pageSize) {

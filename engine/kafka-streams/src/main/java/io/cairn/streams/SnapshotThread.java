@@ -83,8 +83,8 @@ final class SnapshotThread implements Runnable {
     private static boolean relieveCache(final List<StoreSnapshots> stores) {
         if (SharedCache.needsSnapshot()) {
             for (final StoreSnapshots store : SharedCache.dirtiestFirst(stores)) {
-                if (store.doWork(StorePages.Need.CURRENT) >= 0 && (store.isWriting() || store.hasExcessMerge())) {
-                    while ((store.isWriting() || store.hasExcessMerge()) && store.doWork(StorePages.Need.DUE) >= 0) {
+                if (store.doWork(StorePages.Need.CURRENT) >= 0 && store.isWriting()) {
+                    while (store.isWriting() && store.doWork(StorePages.Need.DUE) >= 0) {
                         continue;
                     }
                     return true;
@@ -95,7 +95,7 @@ final class SnapshotThread implements Runnable {
     }
 
     private boolean serve(final StoreSnapshots store) {
-        for (int i = 0; i < SLICES_PER_TURN || store.hasExcessMerge(); i++) {
+        for (int i = 0; i < SLICES_PER_TURN; i++) {
             final long startNs = System.nanoTime();
             final long bytes = store.doWork(StorePages.Need.DUE);
             if (bytes < 0) {

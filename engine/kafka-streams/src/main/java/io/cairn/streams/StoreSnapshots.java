@@ -13,8 +13,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
@@ -32,14 +30,10 @@ final class StoreSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(StoreSnapshots.class);
     /** Each snapshot of a chain keeps a file open, and a process has hundreds of stores. */
     private static final int CHAIN_MAX = 16;
-    /** For the same reason, dead pages are removed from this size on. */
+    /** A thread may have to wait for a snapshot, so it cleans in small steps. */
     private static final long SMALL_STATE_BYTES = 1 << 20;
     private static final int SLICE_BYTES = 128 << 10;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(10);
-    /** A merge holds up to 4 MiB of buffers outside the cache. So many may be left unfinished; whoever begins a further one finishes it. */
-    private static final int OPEN_MERGES_MAX = 2;
-    private static final Set<StoreSnapshots> MERGING = ConcurrentHashMap.newKeySet();
-
     private final ReentrantLock lock = new ReentrantLock(true);
     private final SnapshotStore store;
     private final StorePages pages;
@@ -118,7 +112,7 @@ final class StoreSnapshots {
     }
 
     /**
-     * One slice of a snapshot, or of merging and deleting old ones.
+     * One slice of a snapshot, or of deleting old ones.
      *
      * @param need for which a snapshot is begun.
      * @return the bytes written; negative if there was nothing to do.
@@ -148,7 +142,6 @@ final class StoreSnapshots {
             LOG.error("Snapshots of store {} have failed", pages.name(), pages.fail(fatal));
             return -1;
         } finally {
-            countMerge();
             lock.unlock();
         }
     }
@@ -164,19 +157,6 @@ final class StoreSnapshots {
     /** Any thread. */
     boolean isWriting() {
         return writer != null;
-    }
-
-    /** Whether this store has a merge that must be finished before its thread turns to another store. Any thread. */
-    boolean hasExcessMerge() {
-        return MERGING.size() > OPEN_MERGES_MAX && MERGING.contains(this);
-    }
-
-    private void countMerge() {
-        if (!isClosed && store.upkeep().isMerging()) {
-            MERGING.add(this);
-        } else {
-            MERGING.remove(this);
-        }
     }
 
     private boolean begin(final StorePages.Need need) {
@@ -227,9 +207,6 @@ final class StoreSnapshots {
             if (SharedCache.isFull() && begin(StorePages.Need.CURRENT)) {
                 finish();
             }
-            for (countMerge(); hasExcessMerge(); countMerge()) {
-                store.doWork(System.nanoTime());
-            }
         });
     }
 
@@ -244,7 +221,6 @@ final class StoreSnapshots {
         } catch (final RuntimeException ex) {
             throw new ProcessorStateException("Store " + pages.name() + " cannot write a snapshot: " + ex.getMessage(), ex);
         } finally {
-            countMerge();
             lock.unlock();
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
@@ -272,7 +248,6 @@ final class StoreSnapshots {
                 store.setAsideDamaged(pages.arena());
             }
         } finally {
-            countMerge();
             lock.unlock();
             pages.free();
         }

@@ -75,6 +75,8 @@ public final class CachedPages implements PageMemory {
     private final long[] batch = new long[COUNT + 16];
     private final AtomicLong sequence = new AtomicLong();
     private final AtomicLong dirty = new AtomicLong();
+    /** Written by the arena's writer only. */
+    private final AtomicLong changes = new AtomicLong();
     private final AtomicLong retained = new AtomicLong();
     private final AtomicLong retired = new AtomicLong();
     private volatile long[][] table = new long[1][];
@@ -99,6 +101,11 @@ public final class CachedPages implements PageMemory {
 
     public long dirtyBytes() {
         return dirty.get() * pool.pageSize;
+    }
+
+    /** Pages that were allocated or changed, each once per epoch, since the arena was made. */
+    public long changedBytes() {
+        return changes.get() * pool.pageSize;
     }
 
     public long retainedBytes() {
@@ -250,6 +257,7 @@ public final class CachedPages implements PageMemory {
 
     @Override
     public void claim(final int pageId) {
+        changes.lazySet(changes.getPlain() + 1);
         for (long entry = entry(pageId); entry > 0; entry = entry(pageId)) {
             if (changeState(pageId, entry, DIRTY | REFERENCED)) {
                 return;
@@ -262,6 +270,7 @@ public final class CachedPages implements PageMemory {
 
     @Override
     public void modify(final int pageId) {
+        changes.lazySet(changes.getPlain() + 1);
         long entry = entry(pageId);
         while (entry < 0 || !changeState(pageId, entry, DIRTY | REFERENCED)) {
             if (address(pageId) == zeroFrame) {
@@ -413,10 +422,10 @@ public final class CachedPages implements PageMemory {
     }
 
     /** A page of a root that is still pinned is in the fsynced part of its snapshot. If it is retired, it can be evicted now. Store's thread. */
-    public void onSynced(final int pageId, final UnpublishedFile file, final int slot, final int checksum) {
+    public void onSynced(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
         final long entry = entry(pageId);
         if (entry > 0 && (entry & (STATE | WRITTEN)) == (RETAINED | WRITTEN)) {
-            locations.placeUnpublished(pageId, file, slot, checksum);
+            locations.placeUnpublished(pageId, file, place, checksum);
             markClean(pageId);
         }
     }

@@ -1,13 +1,13 @@
 package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.DamagedPageException;
-import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.snapshot.chain.ChainElement;
 import io.cairn.snapshot.chain.PagePlaces;
 import io.cairn.snapshot.chain.SnapshotChain;
-import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 
@@ -89,11 +89,13 @@ public final class PageLocations {
 
     private static final class Extent {
         private final OpenFile[] files = new OpenFile[EXTENT_PAGES];
-        /** The checksum in the upper half, the slot in the lower. */
+        /** See {@link PageRecord}. */
         private final long[] places = new long[EXTENT_PAGES];
+        private final int[] checksums = new int[EXTENT_PAGES];
 
-        void set(final int pageId, final OpenFile file, final int slot, final int checksum) {
-            places[pageId & EXTENT_MASK] = (long)checksum << Integer.SIZE | slot;
+        void set(final int pageId, final OpenFile file, final long place, final int checksum) {
+            places[pageId & EXTENT_MASK] = place;
+            checksums[pageId & EXTENT_MASK] = checksum;
             files[pageId & EXTENT_MASK] = file;
         }
     }
@@ -153,9 +155,16 @@ public final class PageLocations {
             for (final int end = Math.min(extents.length, nextToExpand + EXPAND_EXTENTS); nextToExpand < end; nextToExpand++) {
                 expand(nextToExpand);
             }
-            restored = nextToExpand < extents.length ? restored : List.of();
+            if (nextToExpand == extents.length) {
+                dropRestored();
+            }
         }
         return true;
+    }
+
+    private void dropRestored() {
+        restored.forEach(source -> source.places.close());
+        restored = List.of();
     }
 
     private void expandAll() {
@@ -170,7 +179,7 @@ public final class PageLocations {
             final long first = (long)index << EXTENT_SHIFT;
             for (final RestoredFile source : restored) {
                 source.places.forEach((int)first, (int)Math.min(Integer.MAX_VALUE, first + EXTENT_PAGES),
-                    (pageId, slot, checksum) -> extent.set(pageId, source.file, slot, checksum));
+                    (pageId, place, checksum) -> extent.set(pageId, source.file, place, checksum));
             }
             extents[index] = extent;
         }
@@ -188,35 +197,37 @@ public final class PageLocations {
         for (int i = 0; i < chain.elements().size() && !closed; i++) {
             final ChainElement element = chain.elements().get(i);
             final OpenFile file = open(element);
-            element.places().forEach(0, Integer.MAX_VALUE, (pageId, slot, checksum) -> {
-                final OpenFile before = isMove ? fileOf(pageId) : null;
-                if (!isMove || before != null && !before.isUnpublished) {
-                    place(pageId, file, slot, checksum);
-                    placed.accept(pageId);
-                }
-            });
+            try (PagePlaces places = element.places()) {
+                places.forEach(0, Integer.MAX_VALUE, (pageId, place, checksum) -> {
+                    final OpenFile before = isMove ? fileOf(pageId) : null;
+                    if (!isMove || before != null && !before.isUnpublished) {
+                        place(pageId, file, place, checksum);
+                        placed.accept(pageId);
+                    }
+                });
+            }
         }
     }
 
     /** A page of a pinned root can be read from the fsynced part of its snapshot, even if that is never published. */
-    synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final int slot, final int checksum) {
+    synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
         expandAll();
         if (file.open == null) {
             file.open = new OpenFile(file.snapshot, file.opener.get());
             file.open.isUnpublished = true;
             files.add(file.open);
         }
-        place(pageId, file.open, slot, checksum);
+        place(pageId, file.open, place, checksum);
     }
 
-    private void place(final int pageId, final OpenFile file, final int slot, final int checksum) {
+    private void place(final int pageId, final OpenFile file, final long place, final int checksum) {
         final Extent extent = extentFor(pageId);
         final OpenFile before = extent.files[pageId & EXTENT_MASK];
         if (before != null) {
             before.pages--;
         }
         file.pages++;
-        extent.set(pageId, file, slot, checksum);
+        extent.set(pageId, file, place, checksum);
     }
 
     /** Forgets the locations of all other pages, and closes the files that have none left. */
@@ -241,7 +252,7 @@ public final class PageLocations {
 
     synchronized void close() {
         closed = true;
-        restored = List.of();
+        dropRestored();
         extents = new Extent[extents.length];
         files.forEach(file -> file.file.close());
         files.clear();
@@ -291,7 +302,7 @@ public final class PageLocations {
         if (prefetched[pageId % PREFETCHES_REMEMBERED] != place) {
             prefetched[pageId % PREFETCHES_REMEMBERED] = place;
             prefetchCredit--;
-            file.file.prefetch(PageFile.position((int)place, pageSize), pageSize);
+            file.file.prefetch(PageRecord.position(place), PageRecord.length(place));
         }
     }
 
@@ -302,27 +313,26 @@ public final class PageLocations {
             return false;
         }
         final long place = extent.places[pageId & EXTENT_MASK];
-        final long position = PageFile.position((int)place, pageSize);
-        final ByteBuffer buffer = FrameBuffer.wrap(address, pageSize);
-        String failure;
+        final String failure = PageRecord.isValid(place, pageSize) ? readRecord(file.file, place, address, findings == null) :
+            "its entry names an unknown encoding or an impossible length";
+        if (failure != null && findings != null) {
+            findings.add(PageFile.FILE_NAME, PageRecord.position(place), pageId, failure);
+        }
+        return failure == null && PageDecoder.read(pageId, place, extent.checksums[pageId & EXTENT_MASK], address, address, pageSize, findings);
+    }
+
+    /** Reads a record into the frame of its page. @return what went wrong, or null. */
+    private String readRecord(final StorageFile file, final long place, final long address, final boolean mayPoll) {
+        final long position = PageRecord.position(place);
+        final int length = PageRecord.length(place);
+        final ByteBuffer buffer = FrameBuffer.wrap(address, length);
         try {
             // Polling yields, which would put a virtual thread and its open guard at the end of the scheduler's queue.
-            final boolean isPolled = isPolling && findings == null && !VirtualThreads.isCurrent() && file.file.tryReadPolling(position, buffer);
-            failure = isPolled || file.file.read(position, buffer) == pageSize ? null : "the file ends before the page";
+            final boolean isPolled = isPolling && mayPoll && !VirtualThreads.isCurrent() && file.tryReadPolling(position, buffer);
+            return isPolled || file.read(position, buffer) == length ? null : "the file ends before the page";
         } catch (final StorageException ex) {
-            failure = ex.getMessage();
+            return ex.getMessage();
         }
-        final int stated = (int)(place >>> Integer.SIZE);
-        final int computed = Checksums.of(address, pageSize);
-        if (failure == null && computed == stated && PageDescriptor.pageId(address) == pageId) {
-            return true;
-        }
-        if (findings != null && failure == null && computed != stated) {
-            findings.addChecksum(PageFile.FILE_NAME, position, pageId, pageSize, computed, stated);
-        } else if (findings != null) {
-            findings.add(PageFile.FILE_NAME, position, pageId, failure != null ? failure : "it says it is page " + PageDescriptor.pageId(address));
-        }
-        return false;
     }
 
     private OpenFile fileOf(final int pageId) {

@@ -4,6 +4,7 @@ import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageIndex;
@@ -31,12 +32,17 @@ public final class ChainElement implements AutoCloseable {
     private final PageHeader header;
     private final PageIndex index;
     private final Findings findings;
+    private final long lengthBytes;
     private final PageBitmap assigned = new PageBitmap();
+    private final int checksum;
+    private boolean isClosed;
 
-    private ChainElement(final StorageIo io, final Path dir, final PageHeader header, final PageIndex index, final Findings findings) {
+    private ChainElement(final StorageIo io, final Path dir, final SnapshotLayout layout, final PageIndex index, final Findings findings) {
         this.io = io;
         this.dir = dir;
-        this.header = header;
+        header = layout.header();
+        lengthBytes = layout.file(PageFile.FILE_NAME, findings).lengthBytes();
+        checksum = layout.file(PageFile.FILE_NAME, findings).checksum();
         this.index = index;
         this.findings = findings;
     }
@@ -59,7 +65,7 @@ public final class ChainElement implements AutoCloseable {
                 index.close();
             }
         }
-        return isIntact ? new ChainElement(io, dir, layout.header(), index, findings) : null;
+        return isIntact ? new ChainElement(io, dir, layout, index, findings) : null;
     }
 
     private static void checkPageFile(
@@ -68,7 +74,8 @@ public final class ChainElement implements AutoCloseable {
         if (file == null) {
             return;
         }
-        final long length = PageFile.lengthBytes(layout.header());
+        final PageHeader header = layout.header();
+        final long length = header.hasRecords() ? Math.max(PageFile.HEADER_LENGTH, file.lengthBytes()) : PageFile.lengthBytes(header);
         try (StorageFile pages = io.open(dir.resolve(PageFile.FILE_NAME), OpenMode.READ)) {
             if (pages.size() != length || file.lengthBytes() != length) {
                 findings.add(PageFile.FILE_NAME, Math.min(pages.size(), length), -1, "the file has " + pages.size() + " bytes, the manifest says " +
@@ -79,16 +86,34 @@ public final class ChainElement implements AutoCloseable {
             final UnsafeBuffer block = new UnsafeBuffer(memory);
             FileBytes.readFully(pages, 0, block, 0, PageFile.HEADER_LENGTH);
             final long before = findings.total();
-            final Checksums checksums = new Checksums();
-            int checksum = checksums.fold(0, PageFile.checkHeader(block, layout.header(), findings));
+            PageFile.checkHeader(block, header, findings);
             BufferUtil.free(memory);
-            for (int rank = 0; rank < index.stored().cardinality(); rank++) {
-                checksum = checksums.fold(checksum, index.checksum(rank));
+            // From format 3 on this is left to a verification, so that opening takes no time per page.
+            if (findings.total() == before && !header.hasRecords()) {
+                checkFold(header, index, file.checksum(), findings);
             }
-            if (findings.total() == before && checksum != file.checksum()) {
-                findings.add(PageIndex.FILE_NAME, 0, -1, "its page checksums fold to " + Checksums.hex(checksum) + ", the manifest says " +
-                    Checksums.hex(file.checksum()) + " for " + PageFile.FILE_NAME + ": files of two snapshots are mixed");
-            }
+        }
+    }
+
+    private static void checkFold(final PageHeader header, final PageIndex index, final int stated, final Findings findings) {
+        final Checksums checksums = new Checksums();
+        int folded = checksums.fold(0, PageFile.headerChecksum(header));
+        for (int rank = 0; rank < index.stored().cardinality(); rank++) {
+            folded = checksums.fold(folded, index.checksum(rank));
+        }
+        if (folded != stated) {
+            findings.add(PageIndex.FILE_NAME, 0, -1, "its page checksums fold to " + Checksums.hex(folded) + ", the manifest says " +
+                Checksums.hex(stated) + " for " + PageFile.FILE_NAME + ": files of two snapshots are mixed");
+        }
+    }
+
+    /** Checks that the records of the index make up exactly the page file of the manifest. */
+    void checkRecords() {
+        final long needed = PageFile.HEADER_LENGTH + index.lengthBytes(0, header.storedPages());
+        if (needed != lengthBytes) {
+            findings.add(PageFile.FILE_NAME, Math.min(needed, lengthBytes), -1, "the file has " + lengthBytes + " bytes, its pages need " + needed);
+        } else {
+            checkFold(header, index, checksum, findings);
         }
     }
 
@@ -98,9 +123,12 @@ public final class ChainElement implements AutoCloseable {
         assigned.takeFrom(remaining, index.stored());
     }
 
-    /** Where the pages are that the chain takes from here. */
+    /** Where the pages are that the chain takes from here. The caller closes the result. */
     public PagePlaces places() {
-        return new PagePlaces(assigned, index.stored(), index.checksums(), header.isDense());
+        if (header.hasRecords()) {
+            PageDecoder.prepare();
+        }
+        return new PagePlaces(assigned, index.share());
     }
 
     public StorageFile openPages() {
@@ -130,13 +158,16 @@ public final class ChainElement implements AutoCloseable {
         return assigned;
     }
 
-    /** Where a stored page is in the file, given its rank among the stored ones. */
-    int slot(final int page, final int rank) {
-        return header.isDense() ? rank : page;
+    /** Of the page file. */
+    long lengthBytes() {
+        return lengthBytes;
     }
 
     @Override
     public void close() {
-        index.close();
+        if (!isClosed) {
+            isClosed = true;
+            index.close();
+        }
     }
 }

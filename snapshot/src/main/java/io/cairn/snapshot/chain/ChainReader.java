@@ -1,15 +1,12 @@
 package io.cairn.snapshot.chain;
 
 import io.cairn.fsm.page.PageDescriptor;
-import io.cairn.snapshot.format.Checksums;
-import io.cairn.snapshot.format.FileBytes;
-import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageFile;
+import org.agrona.BufferUtil;
 import org.agrona.LangUtil;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,7 +21,6 @@ import java.util.function.LongConsumer;
  */
 public final class ChainReader {
     private static final int READ_LENGTH = 1 << 20;
-    private static final int GAP_BYTES_MAX = 64 << 10;
 
     private final int pageSize;
     private final Target target;
@@ -111,51 +107,32 @@ public final class ChainReader {
 
     /** Reads the assigned pages with ids from {@code from} to below {@code to}. */
     private void readPart(final ChainElement element, final int from, final int to) {
-        final ByteBuffer memory = NativeMemory.allocate(READ_LENGTH);
-        final UnsafeBuffer buffer = new UnsafeBuffer(memory);
-        final StoredPages batchEnd = new StoredPages(element, from, to);
+        final int length = RecordReader.bufferLength(element, READ_LENGTH);
+        final ByteBuffer memory = NativeMemory.allocate(length + pageSize);
+        final long page = BufferUtil.address(memory) + length;
         final StoredPages pages = new StoredPages(element, from, to);
-        final int slotsMax = READ_LENGTH / pageSize;
-        final int gapMax = Math.max(1, GAP_BYTES_MAX / pageSize);
-        try (StorageFile file = element.openPages()) {
-            while (batchEnd.isThere()) {
-                final int firstSlot = batchEnd.slot();
-                int endSlot = firstSlot;
-                while (batchEnd.isThere() && batchEnd.slot() - firstSlot < slotsMax && batchEnd.slot() - endSlot <= gapMax) {
-                    endSlot = batchEnd.slot() + 1;
-                    batchEnd.advance();
+        final long epoch = element.header().epoch();
+        try (RecordReader reader = new RecordReader(element, memory.slice(0, length), false, this::onRead)) {
+            for (; pages.isThere(); pages.advance()) {
+                if (!reader.readPage(pages, page)) {
+                    continue;
                 }
-                final int length = (endSlot - firstSlot) * pageSize;
-                FileBytes.readFully(file, PageFile.position(firstSlot, pageSize), buffer, 0, length);
-                bytesRead.addAndGet(length);
-                place(element, pages, buffer, firstSlot, endSlot);
-                pace.accept(length);
+                if (PageDescriptor.epoch(page) > epoch) {
+                    element.findings().add(PageFile.FILE_NAME, PageRecord.position(pages.place()), pages.page(),
+                        "it says it is of epoch " + PageDescriptor.epoch(page) + ", the snapshot is of epoch " + epoch);
+                } else {
+                    target.put(pages.page(), page);
+                }
             }
         } catch (final StorageException e) {
-            element.onReadFailed(pages.isThere() ? PageFile.position(pages.slot(), pageSize) : 0, pages.page(), e);
+            RecordReader.onReadFailed(element, pages, e);
         } finally {
             NativeMemory.release(memory);
         }
     }
 
-    private void place(
-        final ChainElement element, final StoredPages pages, final UnsafeBuffer buffer, final int firstSlot, final int endSlot) {
-        final Findings findings = element.findings();
-        final long epoch = element.header().epoch();
-        while (pages.isThere() && pages.slot() < endSlot) {
-            final int offset = (pages.slot() - firstSlot) * pageSize;
-            final int computed = Checksums.of(buffer, offset, pageSize);
-            final int stated = pages.checksum();
-            final long address = buffer.addressOffset() + offset;
-            if (computed != stated) {
-                findings.addChecksum(PageFile.FILE_NAME, PageFile.position(pages.slot(), pageSize), pages.page(), pageSize, computed, stated);
-            } else if (PageDescriptor.pageId(address) != pages.page() || PageDescriptor.epoch(address) > epoch) {
-                findings.add(PageFile.FILE_NAME, PageFile.position(pages.slot(), pageSize), pages.page(), "it says it is page " +
-                    PageDescriptor.pageId(address) + " of epoch " + PageDescriptor.epoch(address) + ", the snapshot is of epoch " + epoch);
-            } else {
-                target.put(pages.page(), address);
-            }
-            pages.advance();
-        }
+    private void onRead(final long bytes) {
+        bytesRead.addAndGet(bytes);
+        pace.accept(bytes);
     }
 }

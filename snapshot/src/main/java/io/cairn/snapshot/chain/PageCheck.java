@@ -1,17 +1,14 @@
 package io.cairn.snapshot.chain;
 
-import io.cairn.fsm.page.PageDescriptor;
-import io.cairn.snapshot.format.Checksums;
-import io.cairn.snapshot.format.FileBytes;
-import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageIndex;
+import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageFile;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.BufferUtil;
+import org.agrona.UnsafeApi;
 
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
@@ -25,76 +22,57 @@ public final class PageCheck {
 
     /** Every byte behind the header: a stored page's, which its checksum covers, or zero. The pace is told the length of every read. */
     public static void checkPages(final ChainElement element, final LongConsumer pace) {
-        element.assign(element.index().stored().copy());
-        final Findings findings = element.findings();
-        final PageHeader header = element.header();
-        final int pageSize = header.pageSize();
-        final int slots = header.isDense() ? header.storedPages() : header.pageCount();
-        final int slotsMax = READ_LENGTH / pageSize;
-        final StoredPages pages = new StoredPages(element, 0, header.pageCount());
-        final ByteBuffer memory = NativeMemory.allocate(READ_LENGTH);
-        final UnsafeBuffer buffer = new UnsafeBuffer(memory);
-        try (StorageFile file = element.openPages()) {
-            for (int first = 0; first < slots; first += slotsMax) {
-                final int count = Math.min(slotsMax, slots - first);
-                FileBytes.readFully(file, PageFile.position(first, pageSize), buffer, 0, count * pageSize);
-                for (int i = 0; i < count; i++) {
-                    final int offset = i * pageSize;
-                    final long position = PageFile.position(first + i, pageSize);
-                    if (pages.isThere() && pages.slot() == first + i) {
-                        final int computed = Checksums.of(buffer, offset, pageSize);
-                        if (computed != pages.checksum()) {
-                            findings.addChecksum(PageFile.FILE_NAME, position, pages.page(), pageSize, computed, pages.checksum());
-                        }
-                        pages.advance();
-                    } else {
-                        checkZero(buffer, offset, pageSize, position, first + i, findings);
-                    }
-                }
-                pace.accept((long)count * pageSize);
-            }
-        } finally {
-            NativeMemory.release(memory);
+        if (element.header().hasRecords()) {
+            element.checkRecords();
         }
+        element.assign(element.index().stored().copy());
+        check(element, new StoredPages(element, 0, element.header().pageCount()), READ_LENGTH, pace);
     }
 
     /** Reads and checks one stored page. */
     public static void checkPage(final ChainElement element, final int page) {
-        final PageBitmap stored = element.index().stored();
-        if (page < 0 || page >= stored.pageCount() || !stored.contains(page)) {
-            return;
-        }
-        final int pageSize = element.header().pageSize();
-        final int rank = stored.rank(page);
-        final long position = PageFile.position(element.slot(page, rank), pageSize);
-        final ByteBuffer memory = NativeMemory.allocate(pageSize);
-        final UnsafeBuffer buffer = new UnsafeBuffer(memory);
-        try (StorageFile file = element.openPages()) {
-            FileBytes.readFully(file, position, buffer, 0, pageSize);
-            final int computed = Checksums.of(buffer, 0, pageSize);
-            final int statedId = PageDescriptor.pageId(buffer.addressOffset());
-            if (computed != element.index().checksum(rank)) {
-                element.findings().addChecksum(PageFile.FILE_NAME, position, page, pageSize, computed, element.index().checksum(rank));
-            } else if (statedId != page) {
-                element.findings().add(PageFile.FILE_NAME, position, page, "it says it is page " + statedId);
+        if (element.index().stored().contains(page)) {
+            if (!element.assigned().contains(page)) {
+                element.assign(element.index().stored().copy());
             }
+            check(element, new StoredPages(element, page, page + 1), 0, bytes -> { });
+        }
+    }
+
+    /** @param readLength 0 to read nothing but those pages. */
+    private static void check(final ChainElement element, final StoredPages pages, final int readLength, final LongConsumer pace) {
+        final int pageSize = element.header().pageSize();
+        final int length = RecordReader.bufferLength(element, readLength);
+        final ByteBuffer memory = NativeMemory.allocate(length + pageSize);
+        final int window = readLength == 0 ? Math.max(1, Math.min(pageSize, PageRecord.length(pages.place()))) : length;
+        final boolean checksGaps = readLength > 0 && !element.header().isDense();
+        try (RecordReader reader = new RecordReader(element, memory.slice(0, window), false, pace)) {
+            int slot = 0;
+            for (; pages.isThere(); slot = pages.page() + 1, pages.advance()) {
+                checkZero(element, reader, slot, checksGaps ? pages.page() : 0);
+                reader.readPage(pages, BufferUtil.address(memory) + length);
+            }
+            checkZero(element, reader, slot, checksGaps ? element.header().pageCount() : 0);
         } catch (final StorageException e) {
-            element.onReadFailed(position, page, e);
+            RecordReader.onReadFailed(element, pages, e);
         } finally {
             NativeMemory.release(memory);
         }
     }
 
-    private static void checkZero(
-        final UnsafeBuffer buffer, final int offset, final int length, final long position, final int page, final Findings findings) {
-        for (int i = 0; i < length; i += Long.BYTES) {
-            if (buffer.getLong(offset + i) != 0) {
-                int at = i;
-                while (buffer.getByte(offset + at) == 0) {
-                    at++;
+    /** In a full snapshot of version 1, the slots of free pages are zero. */
+    private static void checkZero(final ChainElement element, final RecordReader reader, final int from, final int to) {
+        final int pageSize = element.header().pageSize();
+        for (int page = from; page < to; page++) {
+            final long position = PageFile.position(page, pageSize);
+            final long address = reader.bytes(position, pageSize);
+            for (int i = 0; i < pageSize; i += Long.BYTES) {
+                final long word = UnsafeApi.getLong(address + i);
+                if (word != 0) {
+                    element.findings().add(PageFile.FILE_NAME, position + i + Long.numberOfTrailingZeros(word) / Byte.SIZE, page,
+                        "a byte of a page that is not live is not zero");
+                    break;
                 }
-                findings.add(PageFile.FILE_NAME, position + at, page, "a byte of a page that is not live is not zero");
-                return;
             }
         }
     }

@@ -1,47 +1,63 @@
 package io.cairn.snapshot.chain;
 
 import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.snapshot.format.PageIndex;
+import io.cairn.snapshot.format.PageRecord;
+import io.cairn.snapshot.format.PlaceConsumer;
 
-/** The slots and checksums of the pages that a chain takes from one element. Stays usable after the chain is closed. One thread at a time. */
-public final class PagePlaces {
-    /** Told where a page is. */
-    @FunctionalInterface
-    public interface PlaceConsumer {
-        void onPage(int pageId, int slot, int checksum);
-    }
+/** The places and checksums of the pages that a chain takes from one element. Stays usable after the chain is closed. One thread at a time. */
+public final class PagePlaces implements AutoCloseable {
+    /** Words of the bitmaps between two marks. */
+    private static final int WORDS_PER_MARK = 8;
 
     private final PageBitmap assigned;
-    private final PageBitmap stored;
-    private final int[] checksums;
-    private final boolean isDense;
-    /** For each word of the bitmaps, the number of stored pages before it; valid up to {@link #rankedWord}. */
+    private final PageIndex index;
+    /** At each mark, the number of stored pages before it and the length of their records; valid up to {@link #lastMark}. */
     private final int[] ranks;
-    private int rankedWord;
+    private final long[] offsets;
+    private int lastMark;
 
-    PagePlaces(final PageBitmap assigned, final PageBitmap stored, final int[] checksums, final boolean isDense) {
+    PagePlaces(final PageBitmap assigned, final PageIndex index) {
         this.assigned = assigned;
-        this.stored = stored;
-        this.checksums = checksums;
-        this.isDense = isDense;
-        ranks = new int[PageBitmap.wordCount(assigned.pageCount())];
+        this.index = index;
+        ranks = new int[PageBitmap.wordCount(assigned.pageCount()) / WORDS_PER_MARK + 1];
+        offsets = new long[ranks.length];
     }
 
     public int count() {
         return assigned.cardinality();
     }
 
-    /** Gives the pages with ids from {@code from} to below {@code to}, in order. Both are multiples of 64, or beyond the last page. */
+    /** Gives the pages with ids from {@code from} to below {@code to}, in order. Both are multiples of 512, or beyond the last page. */
     public void forEach(final int from, final int to, final PlaceConsumer consumer) {
-        final int end = Math.min(ranks.length, PageBitmap.wordCount(to));
-        for (; rankedWord < end - 1; rankedWord++) {
-            ranks[rankedWord + 1] = ranks[rankedWord] + Long.bitCount(stored.word(rankedWord));
+        if (from >= assigned.pageCount() || count() == 0) {
+            return;
         }
-        for (int word = from / Long.SIZE; word < end; word++) {
-            for (long rest = assigned.word(word); rest != 0; rest &= rest - 1) {
+        final int mark = from / Long.SIZE / WORDS_PER_MARK;
+        for (; lastMark < mark; lastMark++) {
+            int rank = ranks[lastMark];
+            for (int word = lastMark * WORDS_PER_MARK; word < (lastMark + 1) * WORDS_PER_MARK; word++) {
+                rank += Long.bitCount(index.stored().word(word));
+            }
+            ranks[lastMark + 1] = rank;
+            offsets[lastMark + 1] = offsets[lastMark] + index.lengthBytes(ranks[lastMark], rank);
+        }
+        int rank = ranks[mark];
+        long offset = offsets[mark];
+        final int end = PageBitmap.wordCount(Math.min(to, assigned.pageCount()));
+        for (int word = mark * WORDS_PER_MARK; word < end; word++) {
+            for (long rest = index.stored().word(word); rest != 0; rest &= rest - 1, rank++) {
                 final int pageId = word * Long.SIZE + Long.numberOfTrailingZeros(rest);
-                final int rank = ranks[word] + Long.bitCount(stored.word(word) & Long.lowestOneBit(rest) - 1);
-                consumer.onPage(pageId, isDense ? rank : pageId, checksums[rank]);
+                if ((assigned.word(word) & Long.lowestOneBit(rest)) != 0) {
+                    consumer.onPage(pageId, index.place(pageId, rank, offset), index.checksum(rank));
+                }
+                offset += PageRecord.length(index.entry(rank));
             }
         }
+    }
+
+    @Override
+    public void close() {
+        index.close();
     }
 }

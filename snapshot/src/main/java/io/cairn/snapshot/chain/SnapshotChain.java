@@ -28,7 +28,7 @@ public final class SnapshotChain implements AutoCloseable {
     public static SnapshotChain open(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts) {
         final SnapshotChain chain = openElements(io, snapshots, layouts);
         if (chain.isValid()) {
-            chain.assign();
+            chain.assign(chain.elements.get(0).index().live());
         }
         return chain;
     }
@@ -38,6 +38,15 @@ public final class SnapshotChain implements AutoCloseable {
         final SnapshotChain chain = openElements(io, snapshots, List.of(layout));
         if (chain.isValid()) {
             chain.elements.get(0).assign(chain.elements.get(0).index().stored().copy());
+        }
+        return chain;
+    }
+
+    /** Opens some elements of a chain, the newest first, and assigns pages whose newest version is in one of them. */
+    public static SnapshotChain openFor(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts, final PageBitmap pages) {
+        final SnapshotChain chain = openElements(io, snapshots, layouts);
+        if (chain.isValid() && !layouts.isEmpty()) {
+            chain.assign(pages);
         }
         return chain;
     }
@@ -60,9 +69,9 @@ public final class SnapshotChain implements AutoCloseable {
         return chain;
     }
 
-    private void assign() {
+    private void assign(final PageBitmap pages) {
         final ChainElement top = elements.get(0);
-        live.copyFrom(top.index().live());
+        live.copyFrom(pages);
         final PageBitmap remaining = live.copy();
         for (final ChainElement element : elements) {
             element.assign(remaining);

@@ -1,9 +1,10 @@
 package io.cairn.snapshot.chain;
 
 import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.snapshot.format.PageRecord;
 
 /**
- * Goes over the pages that a chain takes from one element, in ascending order of id, and knows each one's slot and checksum. Amortised O(1) a page.
+ * Goes over the pages that a chain takes from one element, in ascending order of id, and knows each one's place and checksum. Amortised O(1) a page.
  *
  * <p>Owner: one thread.
  */
@@ -14,6 +15,7 @@ final class StoredPages {
     private final int end;
     private int page;
     private int rank;
+    private long bytesBefore;
 
     /** Pages with ids from {@code from} to below {@code end}. */
     StoredPages(final ChainElement element, final int from, final int end) {
@@ -23,6 +25,7 @@ final class StoredPages {
         assigned = element.assigned();
         page = stored.next(from);
         rank = stored.rank(page);
+        bytesBefore = element.index().lengthBytes(0, rank);
         skip();
     }
 
@@ -34,8 +37,8 @@ final class StoredPages {
         return page < end ? page : -1;
     }
 
-    int slot() {
-        return element.slot(page, rank);
+    long place() {
+        return element.index().place(page, rank, bytesBefore);
     }
 
     int checksum() {
@@ -43,15 +46,18 @@ final class StoredPages {
     }
 
     void advance() {
-        page = stored.next(page + 1);
-        rank++;
+        step();
         skip();
     }
 
     private void skip() {
         while (page < end && !assigned.contains(page)) {
-            page = stored.next(page + 1);
-            rank++;
+            step();
         }
+    }
+
+    private void step() {
+        bytesBefore += PageRecord.length(element.index().entry(rank++));
+        page = stored.next(page + 1);
     }
 }

@@ -33,7 +33,7 @@ public final class Leftovers {
         isSuspected = true;
     }
 
-    /** Call it only while no snapshot is written, merged or received. The failure that left a directory was reported, so retries are silent. */
+    /** Call it only while no snapshot is written or received. The failure that left a directory was reported, so retries are silent. */
     public void doWork(final long nowNs) {
         if (isSuspected && !isScheduled) {
             isScheduled = true;
@@ -46,9 +46,8 @@ public final class Leftovers {
 
     /** Whether a name in the snapshot directory is that of an unfinished or half removed snapshot. */
     public static boolean isLeftover(final String name) {
-        return !SparePageFiles.DIRECTORY.equals(name) &&
-            (SnapshotNames.isSnapshot(name, SnapshotNames.TMP) || SnapshotNames.isSnapshot(name, SnapshotNames.DELETING) ||
-                SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED + SnapshotNames.DELETING));
+        return SnapshotNames.isSnapshot(name, SnapshotNames.TMP) || SnapshotNames.isSnapshot(name, SnapshotNames.DELETING) ||
+            SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED + SnapshotNames.DELETING);
     }
 
     private boolean removeAll() {

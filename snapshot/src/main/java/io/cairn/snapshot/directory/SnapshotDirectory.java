@@ -1,5 +1,7 @@
 package io.cairn.snapshot.directory;
 
+import io.cairn.snapshot.format.FileBytes;
+import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
@@ -65,6 +67,15 @@ public final class SnapshotDirectory {
         } catch (final StorageException e) {
             return e.kind() == StorageException.Kind.UNSUPPORTED ? remove(name) : "it could not be set aside: " + e.getMessage();
         }
+    }
+
+    /** Marks a directory as a part of a newer snapshot, durably. */
+    public void markPart(final String name) {
+        final Path mark = dir.resolve(name).resolve(SnapshotLayout.PART_NAME);
+        if (!io.exists(mark)) {
+            FileBytes.writeAll(io, mark, new byte[0]);
+        }
+        io.forceDirectory(dir.resolve(name));
     }
 
     /** Gives a snapshot that was set aside its name back, durably. */

@@ -5,7 +5,6 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.BufferUtil;
-import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
@@ -107,14 +106,6 @@ final class CheckedBlocksReader implements AutoCloseable {
 
     int getInt(final int offset) {
         return payload.getInt(offset, LITTLE_ENDIAN);
-    }
-
-    int[] getInts(final int offset, final int count) {
-        final int[] values = new int[count];
-        payload.boundsCheck(offset, count * Integer.BYTES);
-        // Cairn runs on little-endian machines only.
-        UnsafeApi.copyMemory(null, payload.addressOffset() + offset, values, UnsafeApi.arrayBaseOffset(int[].class), (long)count * Integer.BYTES);
-        return values;
     }
 
     long getLong(final int offset) {

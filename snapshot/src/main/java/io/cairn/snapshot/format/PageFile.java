@@ -2,13 +2,15 @@ package io.cairn.snapshot.format;
 
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * {@code pages.dat}: a header of 4,096 bytes (see {@link PageHeader}, zeros, CRC32C of bytes 0..4091 at 4092), then pages. The <i>k</i>-th stored
- * page, in order of id, is at {@code 4096 + k × pageSize}. In a full snapshot of version 1, page <i>i</i> is at {@code 4096 + i × pageSize} and
- * everything else is zero or a hole. A page's checksum is in {@code pages.idx}. Blocks of the file's checksum: the header, then every stored page in
- * order of id.
+ * {@code pages.dat}: a header of 4,096 bytes (see {@link PageHeader}, zeros, CRC32C of bytes 0..4091 at 4092), then the {@link PageRecord records}
+ * of the stored pages in order of id, without gaps. In a full snapshot of version 1, page <i>i</i> is at {@code 4096 + i × pageSize} and everything
+ * else is zero or a hole. Lengths and checksums are in {@code pages.idx}. Blocks of the file's checksum: the header, then every record.
  */
 public final class PageFile {
     public static final String FILE_NAME = "pages.dat";
@@ -18,12 +20,12 @@ public final class PageFile {
     private PageFile() {
     }
 
-    /** Where a page is: by its rank among the stored ones in a dense file, otherwise by its id. */
+    /** Where a page is before format 3: by its rank among the stored ones in a dense file, otherwise by its id. */
     public static long position(final int slot, final int pageSize) {
         return HEADER_LENGTH + (long)slot * pageSize;
     }
 
-    /** Length of the file of a snapshot. */
+    /** Length of the file of a snapshot before format 3, and its upper bound from then on. */
     public static long lengthBytes(final PageHeader header) {
         return position(header.isDense() ? header.storedPages() : header.pageCount(), header.pageSize());
     }
@@ -37,13 +39,20 @@ public final class PageFile {
         return crc;
     }
 
-    /** Checks the header block against what the manifest says; returns its checksum. */
-    public static int checkHeader(final UnsafeBuffer block, final PageHeader header, final Findings findings) {
+    /** The checksum of the header block. */
+    public static int headerChecksum(final PageHeader header) {
+        final CRC32C crc = new CRC32C();
+        crc.update(Arrays.copyOf(header.encode(PageHeader.PAGES_MAGIC).byteArray(), HEADER_CRC_OFFSET));
+        return (int)crc.getValue();
+    }
+
+    /** Checks the header block against what the manifest says. */
+    public static void checkHeader(final UnsafeBuffer block, final PageHeader header, final Findings findings) {
         final int computed = Checksums.of(block, 0, HEADER_CRC_OFFSET);
         final int stated = block.getInt(HEADER_CRC_OFFSET, LITTLE_ENDIAN);
         if (computed != stated) {
             findings.addChecksum(FILE_NAME, 0, -1, HEADER_CRC_OFFSET, computed, stated);
-            return stated;
+            return;
         }
         final UnsafeBuffer expected = header.encode(PageHeader.PAGES_MAGIC);
         for (int i = 0; i < HEADER_CRC_OFFSET; i++) {
@@ -53,6 +62,5 @@ public final class PageFile {
                 break;
             }
         }
-        return stated;
     }
 }

@@ -21,6 +21,8 @@ public final class PageFileWriter implements AutoCloseable {
     /** A gap is written as zeros up to this length and skipped from it on: one large write is cheaper than two with a seek between. */
     private static final int GAP_BYTES_MAX = 32 << 10;
 
+    private static final int BLOCK_LENGTH = 4096;
+
     private final SnapshotBuffers buffers;
     private final IntSupplier uncachedBytes;
     private final PageHeader header;
@@ -32,20 +34,16 @@ public final class PageFileWriter implements AutoCloseable {
     private UnsafeBuffer uncachedSlice;
     private int checksum;
     private int nextPage;
-    private int nextSlot;
+    private int writtenPages;
+    private long position = PageFile.HEADER_LENGTH;
+    /** The checksum and the entry of each written page; null unless they are kept. */
+    private int[] records;
     private long unforcedBytes;
     private int syncedPages;
     private int syncedEndPage;
 
-    /** Told where a page is in the file. */
-    @FunctionalInterface
-    public interface SlotConsumer {
-        /** @param rank the number of pages that were written before it. */
-        void onPage(int pageId, int rank, int slot);
-    }
-
     /**
-     * Makes both files; the page sets must be in the buffers. A dense page file has no gaps, so it may overwrite an old one.
+     * Makes both files; the page sets must be in the buffers.
      *
      * @param uncachedBytes asked before each slice: 0 to write through the system's page cache, else the length of a write that bypasses it.
      */
@@ -58,7 +56,7 @@ public final class PageFileWriter implements AutoCloseable {
         this.header = header;
         stored = header.isIncremental() ? buffers.stored() : buffers.live();
         final Path file = dir.resolve(PageFile.FILE_NAME);
-        pages = io.open(file, header.isDense() && io.exists(file) ? OpenMode.READ_WRITE : OpenMode.CREATE_NEW);
+        pages = io.open(file, OpenMode.CREATE_NEW);
         try {
             index = io.open(dir.resolve(PageIndex.FILE_NAME), OpenMode.CREATE_NEW);
         } catch (final RuntimeException e) {
@@ -77,6 +75,11 @@ public final class PageFileWriter implements AutoCloseable {
         nextPage = stored.next(0);
     }
 
+    /** Keeps what {@link #forEachSynced} needs. Call it before the first slice. */
+    public void keepRecords() {
+        records = new int[2 * stored.cardinality()];
+    }
+
     public boolean isComplete() {
         return nextPage >= header.pageCount();
     }
@@ -90,43 +93,69 @@ public final class PageFileWriter implements AutoCloseable {
         }
         final UnsafeBuffer slice = isUncached ? uncachedSlice : buffers.slice();
         final int pageSize = header.pageSize();
-        final int slots = (int)(isUncached ? Math.min(slice.capacity(), forceBytes.getAsLong()) : slice.capacity()) / pageSize;
-        final int gapMax = Math.max(1, GAP_BYTES_MAX / pageSize);
-        final boolean dense = header.isDense();
-        final int firstSlot = dense ? nextSlot : nextPage;
-        int endSlot = firstSlot;
-        while (nextPage < header.pageCount()) {
-            final int slot = dense ? nextSlot : nextPage;
-            if (slot - firstSlot >= slots || slot - endSlot > gapMax) {
+        final long start = header.isDense() ? position : PageFile.position(nextPage, pageSize);
+        // A write that bypasses the system's cache needs the same alignment in memory as in the file.
+        final int offset = isUncached ? (int)(start % BLOCK_LENGTH) : 0;
+        final int capacity = (int)(isUncached ? Math.min(slice.capacity(), forceBytes.getAsLong()) : slice.capacity()) - offset;
+        final int gapMax = Math.max(pageSize, GAP_BYTES_MAX);
+        int length = 0;
+        for (int count = 0; count < capacity / pageSize && !isComplete(); count++) {
+            final long at = header.isDense() ? length : PageFile.position(nextPage, pageSize) - start;
+            if (at + pageSize > capacity || at - length > gapMax) {
                 break;
             }
-            slice.setMemory((endSlot - firstSlot) * pageSize, (slot - endSlot) * pageSize, (byte)0);
-            final int crc = provider.copy(nextPage, slice, (slot - firstSlot) * pageSize);
-            checksum = buffers.checksums().fold(checksum, crc);
-            indexWriter.putInt(crc);
-            endSlot = slot + 1;
-            nextSlot++;
-            nextPage = stored.next(nextPage + 1);
+            slice.setMemory(offset + length, (int)at - length, (byte)0);
+            length = (int)at + append(provider, slice.addressOffset() + offset + at);
         }
-        final int length = (endSlot - firstSlot) * pageSize;
-        if (length > 0) {
-            if (isUncached) {
-                pages.writeUncached(PageFile.position(firstSlot, pageSize), slice, 0, length);
-            } else {
-                pages.write(PageFile.position(firstSlot, pageSize), slice, 0, length);
-            }
-            unforcedBytes += length;
-            if (unforcedBytes >= forceBytes.getAsLong()) {
-                sync();
-            }
+        if (isUncached) {
+            writeUncached(start, offset, length);
+        } else {
+            pages.write(start, slice, 0, length);
+        }
+        position = start + length;
+        unforcedBytes += length;
+        if (unforcedBytes >= forceBytes.getAsLong()) {
+            sync();
         }
         return length;
+    }
+
+    private int append(final PageProvider provider, final long target) {
+        final int entry = provider.copy(nextPage, target);
+        final int crc = Checksums.of(target, PageRecord.length(entry));
+        checksum = buffers.checksums().fold(checksum, crc);
+        indexWriter.putInt(crc);
+        if (header.hasRecords()) {
+            indexWriter.putInt(entry);
+        }
+        if (records != null) {
+            records[2 * writtenPages] = crc;
+            records[2 * writtenPages + 1] = entry;
+        }
+        writtenPages++;
+        nextPage = stored.next(nextPage + 1);
+        return PageRecord.length(entry);
+    }
+
+    /** The partial blocks at both ends go through the system's cache. */
+    private void writeUncached(final long start, final int offset, final int length) {
+        final int head = Math.min(length, -offset & BLOCK_LENGTH - 1);
+        final int tail = (length - head) % BLOCK_LENGTH;
+        if (head > 0) {
+            pages.write(start, uncachedSlice, offset, head);
+        }
+        if (head + tail < length) {
+            pages.writeUncached(start + head, uncachedSlice, offset + head, length - head - tail);
+        }
+        if (tail > 0) {
+            pages.write(start + length - tail, uncachedSlice, offset + length - tail, tail);
+        }
     }
 
     private void sync() {
         pages.force();
         unforcedBytes = 0;
-        syncedPages = nextSlot;
+        syncedPages = writtenPages;
         syncedEndPage = nextPage;
     }
 
@@ -140,6 +169,16 @@ public final class PageFileWriter implements AutoCloseable {
         return nextPage;
     }
 
+    /** How many of them are written. */
+    public int writtenPages() {
+        return writtenPages;
+    }
+
+    /** Bytes of their records. */
+    public long recordBytes() {
+        return header.isDense() ? position - PageFile.HEADER_LENGTH : (long)writtenPages * header.pageSize();
+    }
+
     /** How many of them are written and fsynced. */
     public int syncedPages() {
         return syncedPages;
@@ -151,15 +190,18 @@ public final class PageFileWriter implements AutoCloseable {
     }
 
     /** Gives the pages that are written and fsynced. */
-    public void forEachSynced(final SlotConsumer consumer) {
+    public void forEachSynced(final PlaceConsumer consumer) {
+        long next = PageFile.HEADER_LENGTH;
         for (int rank = 0, page = stored.next(0); rank < syncedPages; rank++, page = stored.next(page + 1)) {
-            consumer.onPage(page, rank, header.isDense() ? rank : page);
+            final int entry = records[2 * rank + 1];
+            consumer.onPage(page, PageRecord.place(header.isDense() ? next : PageFile.position(page, header.pageSize()), entry), records[2 * rank]);
+            next += PageRecord.length(entry);
         }
     }
 
     /** Ends both files and forces them; returns what they must be from now on. */
     public List<StoredFile> finish() {
-        final long length = PageFile.lengthBytes(header);
+        final long length = header.isDense() ? position : PageFile.lengthBytes(header);
         if (pages.size() != length) {
             pages.truncate(length);
         }

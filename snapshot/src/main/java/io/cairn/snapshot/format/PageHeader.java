@@ -40,6 +40,11 @@ public record PageHeader(
         return isIncremental || version > SnapshotLayout.FIRST_VERSION;
     }
 
+    /** Whether the index has an encoding and a length for each stored page. */
+    public boolean hasRecords() {
+        return version >= SnapshotLayout.RECORDS_VERSION;
+    }
+
     /** The bytes of the header in a file of that magic. */
     UnsafeBuffer encode(final long magic) {
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);

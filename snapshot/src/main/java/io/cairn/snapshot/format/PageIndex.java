@@ -4,14 +4,15 @@ import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * {@code pages.idx}: which pages are live, which are stored here, and the CRC32C of each stored one. Payload of checked blocks:
+ * {@code pages.idx}: which pages are live, which are stored here, and how. Payload of checked blocks:
  * <pre>
- *   header (80) | live bitmap: ceil(pageCount / 64) × i64 | stored bitmap: the same, only when incremental | CRC32C of each stored page in order
- *   of id
+ *   header (80) | live bitmap: ceil(pageCount / 64) × i64 | stored bitmap: the same, only when incremental
+ *   | for each stored page in order of id: CRC32C of its record i32, and from format 3 on its {@link PageRecord entry} i32
  * </pre>
  * A page that is live but not stored here is in the base or below. A page that is not live is free.
  *
@@ -24,8 +25,11 @@ public final class PageIndex implements AutoCloseable {
     private final PageBitmap live = new PageBitmap();
     private final PageBitmap stored = new PageBitmap();
     private final int checksumsOffset;
+    private final PageHeader header;
+    private final AtomicInteger owners = new AtomicInteger(1);
 
-    private PageIndex(final CheckedBlocksReader reader, final int checksumsOffset) {
+    private PageIndex(final CheckedBlocksReader reader, final int checksumsOffset, final PageHeader header) {
+        this.header = header;
         this.reader = reader;
         this.checksumsOffset = checksumsOffset;
     }
@@ -69,7 +73,7 @@ public final class PageIndex implements AutoCloseable {
         final int words = PageBitmap.wordCount(header.pageCount());
         final int bitmaps = header.isIncremental() ? 2 : 1;
         final int checksumsOffset = PageHeader.LENGTH + bitmaps * words * Long.BYTES;
-        final long end = checksumsOffset + (long)header.storedPages() * Integer.BYTES;
+        final long end = checksumsOffset + (long)header.storedPages() * stride(header);
         if (end > reader.lengthBytes() || reader.lengthBytes() - end >= CheckedBlocksWriter.PAYLOAD_LENGTH) {
             findings.add(FILE_NAME, 0, -1,
                 "its length does not fit " + header.pageCount() + " pages of which " + header.storedPages() + " are stored");
@@ -82,7 +86,7 @@ public final class PageIndex implements AutoCloseable {
                 return null;
             }
         }
-        final PageIndex index = new PageIndex(reader, checksumsOffset);
+        final PageIndex index = new PageIndex(reader, checksumsOffset, header);
         index.live.reset(header.pageCount());
         index.stored.reset(header.pageCount());
         for (int i = 0; i < words; i++) {
@@ -111,16 +115,46 @@ public final class PageIndex implements AutoCloseable {
 
     /** CRC32C of the stored page with this rank among the stored ones. */
     public int checksum(final int rank) {
-        return reader.getInt(checksumsOffset + rank * Integer.BYTES);
+        return reader.getInt(checksumsOffset + rank * stride(header));
     }
 
-    /** A copy of all checksums, by rank. */
-    public int[] checksums() {
-        return reader.getInts(checksumsOffset, stored.cardinality());
+    /** The {@link PageRecord entry} of the stored page with this rank. It is not validated. */
+    public int entry(final int rank) {
+        return header.hasRecords() ? reader.getInt(checksumsOffset + rank * Long.BYTES + Integer.BYTES) :
+            PageRecord.entry(PageRecord.RAW, header.pageSize());
+    }
+
+    /** The sum of the lengths of the records with ranks from {@code from} to below {@code to}. */
+    public long lengthBytes(final int from, final int to) {
+        if (!header.hasRecords()) {
+            return (long)(to - from) * header.pageSize();
+        }
+        long sum = 0;
+        for (int rank = from; rank < to; rank++) {
+            sum += PageRecord.length(entry(rank));
+        }
+        return sum;
+    }
+
+    /** The {@link PageRecord place} of a stored page, given the length of the records before it. */
+    public long place(final int page, final int rank, final long bytesBefore) {
+        return PageRecord.place(header.isDense() ? PageFile.HEADER_LENGTH + bytesBefore : PageFile.position(page, header.pageSize()), entry(rank));
+    }
+
+    private static int stride(final PageHeader header) {
+        return header.hasRecords() ? Long.BYTES : Integer.BYTES;
+    }
+
+    /** Adds an owner. Each closes it once, and the last frees the memory. */
+    public PageIndex share() {
+        owners.getAndIncrement();
+        return this;
     }
 
     @Override
     public void close() {
-        reader.close();
+        if (owners.decrementAndGet() == 0) {
+            reader.close();
+        }
     }
 }

@@ -1,17 +1,13 @@
 package io.cairn.snapshot.format;
 
-import org.agrona.concurrent.UnsafeBuffer;
-
 /** Where the pages of a new snapshot come from: an arena, or the files of a chain. Asked in ascending order of id. */
 @FunctionalInterface
 public interface PageProvider {
     /**
-     * Copies a page and returns its CRC32C, computed from memory or known from its file.
+     * Writes the record of a page.
      *
-     * @param pageId of the page.
-     * @param dst    to copy to.
-     * @param offset in it.
-     * @return CRC32C of the page.
+     * @param target has room for a page.
+     * @return the {@link PageRecord entry} of the record.
      */
-    int copy(int pageId, UnsafeBuffer dst, int offset);
+    int copy(int pageId, long target);
 }

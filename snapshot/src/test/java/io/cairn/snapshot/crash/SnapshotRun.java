@@ -266,7 +266,6 @@ final class SnapshotRun {
             .clusterId(7)
             .retain(retain)
             .chainMax(chainMax)
-            .mergeChainLength(mergeChainLength)
             .incrementPercentMax(90)
             .sliceBytes(64 << 10)
             .forceBytes(64 << 10)

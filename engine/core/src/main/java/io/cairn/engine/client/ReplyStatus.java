@@ -69,7 +69,7 @@ public final class ReplyStatus {
             case NOT_LEADER -> "this member does not lead; ask another, or again";
             case TOO_LARGE -> "the command is larger than a log record may be; split it or raise wal.record.max" +
                 " (remote clients: also bufferLength, or kv --large-values)";
-            case NO_SPACE -> "the disk of the log is full; free space, or take a snapshot if the log has its own disk; reads continue";
+            case NO_SPACE -> "the disk is full; delete data or free space; reads continue";
             case RESULT_DROPPED -> "the command took effect, its result did not fit the reply ring; raise reply.ring.size";
             case UNKNOWN -> "the outcome is unknown; retry with the same session and serial to find out";
             case UNAVAILABLE -> "no member that leads could be reached in time, nothing was done; look at the members, then try again";

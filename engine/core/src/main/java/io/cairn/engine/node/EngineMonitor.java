@@ -18,6 +18,7 @@ import io.cairn.engine.pipeline.ThreadEnd;
 import io.cairn.engine.pipeline.clock.ClockNotice;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.EngineStatistics.AgentRole;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.status.AgentKind;
 import io.cairn.engine.status.EngineCounter;
@@ -28,6 +29,7 @@ import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.plan.Reason;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
@@ -421,7 +423,7 @@ public final class EngineMonitor implements AutoCloseable {
         }
 
         @Override
-        public void onSnapshotBegun() {
+        public void onSnapshotBegun(final Reason reason) {
             counters.counter(EngineCounter.SNAPSHOT_RUNNING).setRelease(1);
         }
 

@@ -10,9 +10,17 @@ public final class FeatureLevel {
     public static final int BASE = 0;
     /** From this level on, the state records its level and the machine's version, and members compare the effects of a custom machine. */
     public static final int RULES = 2;
+    /** From this level on, snapshots have format 3. */
+    public static final int COMPRESSED_SNAPSHOTS = 3;
+
     /** The highest level that this program understands. */
-    public static final int CURRENT = 2;
+    public static final int CURRENT = 3;
 
     private FeatureLevel() {
+    }
+
+    /** @return the newest snapshot format that every member of a cluster at a level reads. */
+    public static int snapshotFormat(final long level) {
+        return level >= COMPRESSED_SNAPSHOTS ? 3 : 2;
     }
 }

@@ -1,7 +1,7 @@
 package io.cairn.engine.sim;
 
 import io.cairn.engine.node.storage.SimulationHooks;
-import io.cairn.snapshot.SnapshotPolicy;
+import io.cairn.snapshot.plan.Reason;
 import org.agrona.concurrent.NanoClock;
 
 /** The monotonic clock of a member, with the hooks that its engine finds there. Owner: one thread. */
@@ -55,14 +55,14 @@ final class MemberHooks implements NanoClock, SimulationHooks {
     }
 
     @Override
-    public void onSnapshotBegun(final SnapshotPolicy.Trigger trigger) {
+    public void onSnapshotBegun(final Reason trigger) {
         switch (trigger) {
             case ENTRIES -> coverage.add(Coverage.Event.SNAPSHOT_BY_ENTRIES);
             case BYTES -> coverage.add(Coverage.Event.SNAPSHOT_BY_BYTES);
             case RATIO -> coverage.add(Coverage.Event.SNAPSHOT_BY_RATIO);
             case TIME -> coverage.add(Coverage.Event.SNAPSHOT_BY_INTERVAL);
             case DIRTY -> coverage.add(Coverage.Event.SNAPSHOT_BY_DIRTY_PAGES);
-            case REPLAY -> coverage.add(Coverage.Event.SNAPSHOT_BY_REPLAY_OR_IDLENESS);
+            case REPLAY, IDLE -> coverage.add(Coverage.Event.SNAPSHOT_BY_REPLAY_OR_IDLENESS);
             default -> {
                 // Requests and full disks are counted where they are injected.
             }

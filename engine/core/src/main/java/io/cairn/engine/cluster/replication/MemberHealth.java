@@ -102,7 +102,8 @@ public final class MemberHealth {
         } else {
             now = isBehind || !core.countsInElections() ? MemberCondition.CATCHING_UP : MemberCondition.READY;
         }
-        core.onHealth(isStalled ? Health.STALLED : isSlow || now.isDiskFault() ? Health.DEGRADED : Health.GOOD);
+        // A member with a full volume stays ready, because it serves reads and deletes.
+        core.onHealth(isStalled ? Health.STALLED : isSlow || now.isDiskFault() || positions.volumeFull.get() != 0 ? Health.DEGRADED : Health.GOOD);
         if (now != condition) {
             condition = now;
         }

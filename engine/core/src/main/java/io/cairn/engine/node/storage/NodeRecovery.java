@@ -32,6 +32,8 @@ final class NodeRecovery {
     /** A state of this size is read in a few milliseconds, so it is always preloaded. */
     private static final long PRELOAD_BYTES = 16 << 20;
     private static final long SMALL_STATE_BYTES = 64 << 20;
+    /** For the node's small files. The planner reserves the room of the log. */
+    private static final long SPACE_RESERVE_BYTES = 1 << 20;
     private static final int SNAPSHOT_SLICE_MIN = 128 << 10;
     private static final int SNAPSHOT_SLICE_MAX = 1 << 20;
     private static final long SNAPSHOT_FORCE_MIN = 1 << 20;
@@ -230,6 +232,7 @@ final class NodeRecovery {
             .removal(rate != 0 && settings.backgroundThreads() ? snapshotRemoval : null)
             .readThreads(settings.backgroundThreads() ? (int)configuration.integer(ConfigKeys.SNAPSHOT_READ_THREADS) : 1)
             .preloadBytes(configuration.bool(ConfigKeys.STATE_PRELOAD) ? Long.MAX_VALUE : settings.hooks().scaled(PRELOAD_BYTES))
+            .spaceReserveBytes(settings.hooks().scaled(SPACE_RESERVE_BYTES))
             .smallStateBytes(settings.hooks().scaled(SMALL_STATE_BYTES))
             .memory(CacheSize.memoryBytes(CacheSize.LIMITS), CacheSize.of(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
@@ -255,7 +258,7 @@ final class NodeRecovery {
                 found.get(0) + (found.size() > 1 ? " (and " + (found.size() - 1) + " more findings)" : "") +
                     "; run 'cairn wal verify " + dir + "', or open without verify.on.open to see what recovery makes of it");
         }
-        for (final SnapshotManifest manifest : snapshots.list()) {
+        for (final SnapshotManifest manifest : snapshots.listWithParts()) {
             snapshots.verify(manifest).forEach(finding -> warnings.add(finding.toString()));
         }
     }

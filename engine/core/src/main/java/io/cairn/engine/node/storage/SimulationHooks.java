@@ -1,6 +1,6 @@
 package io.cairn.engine.node.storage;
 
-import io.cairn.snapshot.SnapshotPolicy;
+import io.cairn.snapshot.plan.Reason;
 
 /**
  * What the simulator changes and observes inside a node. Every other node has {@link #NONE}.
@@ -36,8 +36,8 @@ public interface SimulationHooks {
         return false;
     }
 
-    /** @param trigger of a snapshot that begins now. */
-    default void onSnapshotBegun(final SnapshotPolicy.Trigger trigger) {
+    /** @param reason for a snapshot that begins now. */
+    default void onSnapshotBegun(final Reason reason) {
         // Only the simulator counts triggers.
     }
 }

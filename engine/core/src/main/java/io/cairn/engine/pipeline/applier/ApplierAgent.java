@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
@@ -235,12 +236,12 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         final long committed = positions.committed.get();
         // While a custom machine's node closes, nothing is applied after its last snapshot.
         final boolean mayApply = !isBlocked && (applied < answered || !handover.isLastExpected());
-        if (applied < committed && mayApply && throttle.tryBeginBatch()) {
+        if (applied < committed && mayApply && throttle.tryBeginBatch(appliedBytes)) {
             work += applyUpTo(Math.min(committed, applied + APPLY_LIMIT));
             if (views.isBufferFull() || throttle.isPacing()) {
                 flush();
             }
-            throttle.endBatch();
+            throttle.endBatch(appliedBytes);
         } else if (!views.hasBufferedPuts() || !throttle.hasMissedLately()) {
             work += (int)Outlined.call(TIDY, this, 0);
         }
@@ -392,7 +393,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
                 final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && !pending.isDirect(limit);
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
-            if (Outlined.call(APPLY, this, 0) == 0 || throttle.isBatchFull()) {
+            if (Outlined.call(APPLY, this, 0) == 0 || throttle.isBatchFull(appliedBytes)) {
                 break;
             }
         }

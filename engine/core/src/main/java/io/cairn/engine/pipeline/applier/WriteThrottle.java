@@ -1,7 +1,9 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.plan.Reason;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
@@ -11,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * <p>
  * While less than a quarter of the cache is left for dirty pages, each batch is followed by a pause, such that the room left would last for half the
  * duration of a snapshot. The pace so falls gradually, and the pause ends when a snapshot makes room. Writers feel it as later replies. This also
- * bounds followers and replay, which admission cannot.
+ * bounds followers and replay, which admission cannot. The {@link WriteLimit} slows it in the same way, by bytes of log.
  * <p>
  * Owner: the Applier.
  */
@@ -23,6 +25,9 @@ final class WriteThrottle {
     /** The Sequencer may share the thread, and has heartbeats to send. */
     private static final int MISSES_PER_BATCH = 32;
     private static final long READ_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    /** Shorter pauses are added up, because a thread cannot sleep for them. */
+    private static final long DEBT_MAX_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final PipelinePositions positions;
     private final NanoClock clock;
@@ -37,6 +42,13 @@ final class WriteThrottle {
     private long missedNs;
     private long lastBatchBytes;
     private long lastBatchNs;
+    private long logBytesBefore;
+    private long logBytesMax;
+    private double nsPerLogByte;
+    private long paidUntilNs;
+    private boolean isLimited;
+    private boolean isStalled;
+    private long stalledAtNs;
 
     WriteThrottle(final PipelinePositions positions, final NanoClock clock) {
         this.positions = positions;
@@ -48,8 +60,42 @@ final class WriteThrottle {
         isPacing = false;
     }
 
-    /** @return false while the Applier has to pause. */
-    boolean tryBeginBatch() {
+    /**
+     * @param logBytes applied so far.
+     * @return false while the Applier has to pause.
+     */
+    boolean tryBeginBatch(final long logBytes) {
+        final WriteLimit limit = positions.writeLimit;
+        final Reason reason = !isWithin(limit, logBytes) ? limit.reason : hasDirtyRoom() ? null : Reason.DIRTY;
+        if (reason != null || isStalled) {
+            final long nowNs = clock.nanoTime();
+            limit.stalledNs += isStalled ? nowNs - stalledAtNs : 0;
+            limit.stallReason = reason == null ? limit.stallReason : reason;
+            stalledAtNs = nowNs;
+            isStalled = reason != null;
+        }
+        return reason == null;
+    }
+
+    private boolean isWithin(final WriteLimit limit, final long logBytes) {
+        logBytesBefore = logBytes;
+        logBytesMax = limit.fromBytes;
+        if (logBytes < logBytesMax) {
+            isLimited = false;
+            return true;
+        }
+        final long nowNs = clock.nanoTime();
+        if (!isLimited || nowNs - paidUntilNs > 0) {
+            paidUntilNs = nowNs;
+        }
+        isLimited = true;
+        final long roomBytes = Math.max(limit.roomBytesMin, limit.untilBytes - logBytes);
+        nsPerLogByte = (double)limit.horizonNs / roomBytes;
+        logBytesMax = logBytes + roomBytes / BATCHES_PER_ROOM;
+        return paidUntilNs - nowNs < DEBT_MAX_NS;
+    }
+
+    private boolean hasDirtyRoom() {
         if (cache == null) {
             return true;
         }
@@ -90,11 +136,14 @@ final class WriteThrottle {
     }
 
     /** After an entry. */
-    boolean isBatchFull() {
-        return cache != null && (cache.dirtyBytes() > dirtyBytesMax || cache.missCount() > missesMax);
+    boolean isBatchFull(final long logBytes) {
+        return logBytes > logBytesMax || cache != null && (cache.dirtyBytes() > dirtyBytesMax || cache.missCount() > missesMax);
     }
 
-    void endBatch() {
+    void endBatch(final long logBytes) {
+        if (isLimited) {
+            paidUntilNs += (long)Math.min(PAUSE_MAX_NS, nsPerLogByte * (logBytes - logBytesBefore));
+        }
         lastBatchBytes = isPacing ? cache.dirtyBytes() - dirtyBytesBefore : 0;
         if (isPacing) {
             lastBatchNs = clock.nanoTime();

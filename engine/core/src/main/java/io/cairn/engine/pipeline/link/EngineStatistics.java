@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.plan.Reason;
 
 /**
  * What the agents report as it happens; everything that is a position is read from the positions instead. Each method is called by one agent
@@ -18,7 +19,19 @@ public interface EngineStatistics {
     void onForce(long durationNs, int entries);
 
     /** Snapshotter: a snapshot was decided on. */
-    void onSnapshotBegun();
+    void onSnapshotBegun(Reason reason);
+
+    /** Snapshotter: it compacts without a request. */
+    default void onCompactionBegun(final Reason reason) {
+    }
+
+    /** Snapshotter: the fallback was given up for lack of space, or is kept again. */
+    default void onFallback(final boolean isDropped, final long freeBytes) {
+    }
+
+    /** Snapshotter: commands that may add to the state are refused from now on, or are accepted again. */
+    default void onVolume(final boolean isFull, final long freeBytes) {
+    }
 
     /**
      * Snapshotter: a snapshot was published.
@@ -88,7 +101,7 @@ public interface EngineStatistics {
         }
 
         @Override
-        public void onSnapshotBegun() {
+        public void onSnapshotBegun(final Reason reason) {
         }
 
         @Override

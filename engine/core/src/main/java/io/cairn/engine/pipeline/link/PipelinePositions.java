@@ -43,6 +43,12 @@ public final class PipelinePositions {
     public final Position rebuiltIndex = new Position(-1);
     /** Writer: Snapshotter. 1 if the last snapshot has failed. */
     public final Position snapshotsFailing = new Position(0);
+    /** Writer: Snapshotter. 1 while the volume has no room for commands that may add to the state. */
+    public final Position volumeFull = new Position(0);
+    /** Writer: Snapshotter. Bytes that can be written before that, after what the next snapshot needs. */
+    public final Position headroomBytes = new Position(0);
+    /** Slows the Applier for the sake of the replay time or of the volume. */
+    public final WriteLimit writeLimit = new WriteLimit();
     /** Writer: Snapshotter. How long the last snapshot took. */
     public final Position snapshotDurationNs = new Position(0);
     /** Writer: Applier. Hashes of what a custom machine did between marks. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.sequencer;
 
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.cluster.replication.Configurations;
 import io.cairn.engine.cluster.replication.MemberCore;
@@ -264,7 +265,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (payloadLength > baseRecordBytesMax && positions.featureLevel.get() == FeatureLevel.BASE) {
             return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.TOO_LARGE);
         }
-        if (reservedPages > 0 && positions.snapshotsFailing.get() != 0 && isCacheAllDirty()) {
+        if (reservedPages > 0 && lacksRoomToGrow(type)) {
             return reject(clientId, correlationId, ReplyStatus.NO_SPACE);
         }
         if (!hasPendingRoom()) {
@@ -347,6 +348,11 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     @Override
     public ClusterConfiguration configuration() {
         return configurations.current();
+    }
+
+    /** A client that wants to delete needs a session, so a full volume still opens them. */
+    private boolean lacksRoomToGrow(final int type) {
+        return type == RecordDescriptor.COMMAND && positions.volumeFull.get() != 0 || positions.snapshotsFailing.get() != 0 && isCacheAllDirty();
     }
 
     /** Changed pages leave the memory only through a snapshot. */

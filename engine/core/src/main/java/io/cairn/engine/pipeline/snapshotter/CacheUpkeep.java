@@ -12,7 +12,6 @@ import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotFinding;
-import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.io.StorageException;
 
@@ -20,7 +19,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The Snapshotter's duties towards the page cache: a snapshot when dirty pages fill their share, and a new state when a page turns out damaged.
+ * The Snapshotter's duties towards the page cache: memory for the copies of a snapshot, and a new state when a page turns out damaged.
  * <p>
  * The damaged snapshot is set aside and the newest one that is left is restored; the Applier then applies the log again, without answering. A member
  * whose log does not reach back that far asks the others for a snapshot. Only the set-aside changes the disk, and a start would do the same, so a
@@ -31,15 +30,12 @@ import java.util.concurrent.TimeUnit;
 final class CacheUpkeep {
     /** A snapshot ignores its rate while the old page versions that it keeps in memory exceed both a fifth of the state and this. */
     private static final long RETIRED_BYTES_MIN = 64L << 20;
-    /** Merges ignore their rate for this long after dirty pages filled their share. */
-    private static final long PRESSURE_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long REBUILD_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
     /** The node stops if it cannot read its snapshots for this long. */
     private static final long REBUILD_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final NodeStorage storage;
     private final SnapshotStore store;
-    private final SnapshotPolicy policy;
     private final PipelinePositions positions;
     private final SyncerRequests syncer;
     private final ApplierRequests applier;
@@ -47,8 +43,6 @@ final class CacheUpkeep {
     private final CopyForecast copies = new CopyForecast();
     private long retiredBytesBefore;
     private boolean hadTooManyCopies;
-    private boolean isUnderPressure;
-    private long dirtyNs;
     /** The page that made the state in use unusable; null if there is none. */
     private SnapshotFinding unread;
     private long unreadSinceNs;
@@ -56,13 +50,11 @@ final class CacheUpkeep {
 
     CacheUpkeep(
         final NodeStorage storage,
-        final SnapshotPolicy policy,
         final PipelinePositions positions,
         final SyncerRequests syncer,
         final ApplierRequests applier,
         final EngineStatistics statistics) {
         this.storage = storage;
-        this.policy = policy;
         this.positions = positions;
         this.syncer = syncer;
         this.applier = applier;
@@ -77,17 +69,9 @@ final class CacheUpkeep {
             final long copyBytes = copies.update(nowNs, positions.applied.get(), positions.appliedBytes.get(), cache.dirtyBytes(), cache.pageSize());
             cache.keepSpare(isBetweenSnapshots ? copyBytes : 0);
         }
-        policy.dirty(cache != null && cache.needsSnapshot());
-        dirtyNs = policy.isDirty() ? nowNs : dirtyNs;
-        isUnderPressure = policy.isDirty() || isUnderPressure && nowNs - dirtyNs < PRESSURE_NS;
     }
 
-    /** Whether dirty pages force one snapshot after another. What a merge does not write between them slows them down. */
-    boolean isUnderPressure() {
-        return isUnderPressure;
-    }
-
-    /** Before the state is frozen. Old versions that views keep are no reason to hurry. */
+    /** Before the state is frozen. Old versions that views keep are no reason to exceed the rate. */
     void onSnapshotBegun() {
         retiredBytesBefore = retiredBytes();
         hadTooManyCopies = false;
@@ -114,15 +98,10 @@ final class CacheUpkeep {
         positions.snapshotsFailing.set(0);
     }
 
-    /** Between snapshots. A failed one is tried again after its backoff even if no trigger fires, because a failing member does not lead. */
-    void retryFailed(final long appliedIndex) {
-        if (positions.snapshotsFailing.get() == 0) {
-            return;
-        }
-        if (appliedIndex <= store.newestIndex()) {
+    /** Between snapshots: a failure no longer counts once there is nothing to write. */
+    void forgetFailure(final long appliedIndex) {
+        if (positions.snapshotsFailing.get() != 0 && appliedIndex <= store.newestIndex()) {
             positions.snapshotsFailing.set(0);
-        } else {
-            policy.shortenReplay();
         }
     }
 
@@ -204,7 +183,7 @@ final class CacheUpkeep {
     }
 
     /** @return true once the new state is in use. */
-    boolean endRebuild(final long nowNs) {
+    boolean endRebuild() {
         if (applier.rebuild().state() != RebuildHandover.ADOPTED) {
             return false;
         }
@@ -213,7 +192,6 @@ final class CacheUpkeep {
         if (state.manifest() != null) {
             store.onStateReplaced(state.manifest());
         }
-        policy.restored(state.index(), positions.appliedBytes.get(), state.manifest() == null ? 0 : store.chainBytes(state.manifest()), nowNs);
         return true;
     }
 

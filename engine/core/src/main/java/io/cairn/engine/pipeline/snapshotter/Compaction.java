@@ -3,8 +3,8 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.client.CompactionStatus;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.plan.SnapshotHistory;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * A compaction on request: takes a snapshot, has the store rewrite it and its fallback without dead pages, and waits until the old files and the log
- * before them are gone. Requests that arrive meanwhile share the next one. Each step is an ordinary snapshot, merge or removal, so a crash needs no
+ * before them are gone. Requests that arrive meanwhile share the next one. Each step is an ordinary snapshot or removal, so a crash needs no
  * argument of its own.
  *
  * <p>Owner: the Snapshotter, except where a method says otherwise.
@@ -25,7 +25,7 @@ final class Compaction {
 
     private final NodeStorage storage;
     private final SnapshotStore store;
-    private final SnapshotPolicy policy;
+    private final SnapshotHistory history;
     private final LogRelease release;
     private final Queue<CompletableFuture<CompactionStatus>> requests = new ConcurrentLinkedQueue<>();
     private final List<CompletableFuture<CompactionStatus>> waiting = new ArrayList<>();
@@ -36,9 +36,9 @@ final class Compaction {
     private boolean isReleasing;
     private volatile CompactionStatus status = NOT_BEGUN;
 
-    Compaction(final NodeStorage storage, final SnapshotPolicy policy, final LogRelease release) {
+    Compaction(final NodeStorage storage, final SnapshotHistory history, final LogRelease release) {
         this.storage = storage;
-        this.policy = policy;
+        this.history = history;
         this.release = release;
         store = storage.snapshots();
     }
@@ -74,7 +74,7 @@ final class Compaction {
             return 1;
         }
         if (store.newestIndex() < index) {
-            policy.demand();
+            history.demand();
             return 0;
         }
         if (index > 0 && !store.upkeep().isCompacted()) {

@@ -21,7 +21,7 @@ final class CopyForecast {
     long update(final long nowNs, final long index, final long logBytes, final long dirtyBytes, final int pageSize) {
         final long elapsedNs = Math.abs(nowNs - sampledNs);
         if (elapsedNs >= SAMPLE_NS) {
-            final double pages = SnapshotSchedule.touchedPages(index - sampledIndex, logBytes - sampledLogBytes);
+            final double pages = ReplayEstimate.touchedPages(index - sampledIndex, logBytes - sampledLogBytes);
             pagesPerHorizon = (long)(pages * HORIZON_NS / elapsedNs);
             sampledNs = nowNs;
             sampledIndex = index;

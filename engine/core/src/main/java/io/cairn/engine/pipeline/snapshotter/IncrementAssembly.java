@@ -158,6 +158,7 @@ final class IncrementAssembly {
             .createdMs(epochClock.time())
             .walChain(header.walChain())
             .configuration(header.configuration())
+            .formatVersionMax(FeatureLevel.snapshotFormat(ConfigurationCodec.decode(header.configuration()).featureLevel()))
             .incremental(isIncremental);
         pin = null;
         writer = store.beginBeside(request, base);

@@ -39,7 +39,6 @@ final class Scrubber {
     private Phase phase = Phase.RESTING;
     private long nextRunNs;
     private long lastIndex;
-    private long intactFromIndex;
     private boolean damaged;
 
     /**
@@ -122,7 +121,6 @@ final class Scrubber {
         } else {
             statistics.onDamage(failure);
             damaged = true;
-            intactFromIndex = lastIndex + 1;
         }
         endLog();
     }
@@ -142,7 +140,7 @@ final class Scrubber {
     private void endLog() {
         cursor.release();
         phase = Phase.SNAPSHOTS;
-        for (final SnapshotManifest manifest : snapshots.list()) {
+        for (final SnapshotManifest manifest : snapshots.listWithParts()) {
             names.add(manifest.name());
         }
     }
@@ -153,7 +151,7 @@ final class Scrubber {
             phase = Phase.RESTING;
             nextRunNs = nowNs + intervalNs;
         } else {
-            snapshots.list().stream().filter(manifest -> manifest.name().equals(name)).findFirst().ifPresent(this::verify);
+            snapshots.listWithParts().stream().filter(manifest -> manifest.name().equals(name)).findFirst().ifPresent(this::verify);
         }
         return 1;
     }
@@ -187,11 +185,6 @@ final class Scrubber {
         cursor.release();
         names.clear();
         phase = Phase.RESTING;
-    }
-
-    /** @return an index from which no damage to the log is known. */
-    long intactFromIndex() {
-        return intactFromIndex;
     }
 
     /** @return true once after damage was found. */

@@ -3,192 +3,173 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.storage.NodeSettings;
+import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.node.storage.SimulationHooks;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.WriteLimit;
+import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
-import io.cairn.snapshot.SnapshotPolicy;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.plan.Measurements;
+import io.cairn.snapshot.plan.Plan;
+import io.cairn.snapshot.plan.PlanLimits;
+import io.cairn.snapshot.plan.Planner;
+import io.cairn.snapshot.plan.SnapshotHistory;
 
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds the replay after a restart. It estimates the replay time, asks for a snapshot when that is too long or the node is idle, and says when a
- * snapshot in progress has to ignore {@code snapshot.rate} in order to end before the next one is due.
- *
- * <p>The estimate is the time that the entries took to apply, plus what a new process pays on top: reading the log, and reading each page once.
+ * Feeds the {@link Planner} in every cycle, and passes its limits on to the store, the log, the Applier and the Sequencer.
  *
  * <p>Owner: the Snapshotter, except where a method says otherwise.
  */
 final class SnapshotSchedule {
-    /** Less log than this, with fewer changed pages than this, is not worth a snapshot. */
-    private static final long LOG_BYTES_MIN = 4 << 20;
-    private static final long DIRTY_BYTES_MIN = 4 << 20;
+    private static final long UNIT_BYTES = 4 << 20;
+    private static final long RATIO_FLOOR_BYTES = 64 << 20;
     /** A node that logs less than this during {@code snapshot.trigger.idle} is idle. */
     private static final long IDLE_LOG_BYTES_MAX = 64 << 10;
-    /** Snapshots this far apart cost little. */
-    private static final long RELAXED_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
-    /** So do snapshots that write under 64 MiB a second on average. */
-    private static final long RELAXED_NS_PER_BYTE = 15;
-    private static final long NS_PER_LOG_BYTE = 2;
-    /** A start may find no page in the system's cache. It then reads from the device all pages in file order, or those that it needs. */
-    private static final long NS_PER_WARMED_PAGE = 5_000;
-    private static final long NS_PER_MISSED_PAGE = 20_000;
-    /** A larger state is not warmed during a short replay, whose own reads would wait behind pages that it does not need. */
-    private static final long WARMED_PAGES_MAX = 256 << 10;
-    /** A batch is assumed to touch another page for each this many bytes. */
-    private static final long LOG_BYTES_PER_PAGE = 512;
-    /** A snapshot is paced to end when this share of the next one's trigger is used up. */
-    private static final double COMPLETION_TARGET = 0.7;
-    /** The share of that trigger that may pass before the first byte is written. */
-    private static final double HEAD_START = 0.1;
+    private static final long BACKOFF_MIN_NS = TimeUnit.SECONDS.toNanos(1);
+    /** Also how long a member may stay unready after its snapshot disk works again. */
+    private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
 
-    private final SnapshotPolicy policy;
+    final SnapshotHistory history;
+    final ReplayEstimate replay;
+    /** The caller fills in what only it knows, before {@link #plan}. */
+    final Measurements now = new Measurements();
+
+    private final Plan plan = new Plan();
+    private final PlanLimits limits;
     private final NodeStorage storage;
     private final SnapshotStore store;
+    private final VolumeUpkeep volume;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
-    private final long logBytesMin;
-    private final long dirtyBytesMin;
     private final long idleLogBytesMax;
-    private final long replayNs;
     private final long idleNs;
-    private final long triggerBytes;
-    private final long lastIndexAtStart;
-    private volatile Mark covered;
-    private Mark frozen;
-    private long publishedNs;
+
     private long activeNs;
     private long activeLogBytes;
+    private long measuredBytes = -1;
+    private long measuredIndex = -1;
 
     SnapshotSchedule(
-        final NodeSettings settings,
-        final SnapshotPolicy policy,
-        final NodeStorage storage,
-        final PipelinePositions positions,
-        final PipelineCounts counts,
-        final long nowNs) {
-        this.policy = policy;
+        final NodeSettings settings, final NodeStorage storage, final VolumeUpkeep volume, final PipelinePositions positions,
+        final PipelineCounts counts) {
         this.storage = storage;
-        store = storage.snapshots();
+        this.volume = volume;
         this.positions = positions;
         this.counts = counts;
-        final EffectiveConfiguration configuration = settings.configuration();
-        logBytesMin = settings.hooks().scaled(LOG_BYTES_MIN);
-        dirtyBytesMin = settings.hooks().scaled(DIRTY_BYTES_MIN);
+        store = storage.snapshots();
+        limits = limits(settings);
         idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
-        replayNs = settings.hooks().scaled(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY));
-        idleNs = configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
-        triggerBytes = settings.hooks().scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES));
-        lastIndexAtStart = positions.appended.get();
-        activeNs = nowNs;
-        publishedNs = nowNs;
-        covered = mark();
+        idleNs = settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
+        activeNs = settings.nanoClock().nanoTime();
+        replay = new ReplayEstimate(storage, positions, counts);
+        history = new SnapshotHistory(BACKOFF_MIN_NS, BACKOFF_MAX_NS, activeNs);
+        final SnapshotManifest restored = storage.restoreReport().loaded().map(LoadedSnapshot::manifest).orElse(null);
+        if (restored != null) {
+            history.restored(restored.index(), 0, store.chainBytes(restored), activeNs);
+        }
+        final long sinceMs = restored == null ? storage.firstTimestampMs() : restored.createdMs();
+        if (sinceMs != 0) {
+            history.countsSince(sinceMs, settings.epochClock().time(), limits.intervalNs(), activeNs);
+        }
     }
 
-    /** Between snapshots: tells the policy whether one is due, and the store whether it may compact. True if the node is idle. */
-    boolean tick(final long nowNs) {
+    private static PlanLimits limits(final NodeSettings settings) {
+        final EffectiveConfiguration configuration = settings.configuration();
+        final SimulationHooks hooks = settings.hooks();
+        final boolean hasFallback = configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK);
+        final boolean isExplicit = configuration.setting(ConfigKeys.SNAPSHOT_FALLBACK).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0;
+        return new PlanLimits(
+            configuration.integer(ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES),
+            hooks.scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES)),
+            (int)(configuration.decimal(ConfigKeys.SNAPSHOT_TRIGGER_RATIO) * 100),
+            hooks.scaled(RATIO_FLOOR_BYTES),
+            configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL),
+            hooks.scaled(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY)),
+            hooks.scaled(UNIT_BYTES),
+            hasFallback && !isExplicit,
+            hasFallback);
+    }
+
+    /**
+     * @param snapshotIndex that a snapshot would have now.
+     * @param writer        of the snapshot in progress, once it has begun to write; else null.
+     * @return valid until the next call.
+     */
+    Plan plan(final long nowNs, final long snapshotIndex, final SnapshotWriter writer) {
         final long logBytes = positions.appliedBytes.get();
+        measureState(nowNs, logBytes);
+        history.newest(store.newestIndex());
+        history.measure(snapshotIndex, logBytes, nowNs, now);
+        now.progress = writer == null ? 0 : Math.min(1, (double)writer.bytesWritten() / Math.max(1, writer.bytesExpected()));
+        final boolean hasChosenPages = writer != null && writer.state() != SnapshotWriter.State.WALKING;
+        now.nextLogBytes = writer == null ? 0 : replay.nextLogBytes();
+        now.nextReplayNs = writer == null ? 0 : replay.nextReplayNs();
+        now.nextDirtyBytes = hasChosenPages ? replay.nextDirtyBytes() : now.dirtyBytes;
+        final long writingBytes = hasChosenPages ? Math.max(1, writer.bytesExpected()) : writer == null ? store.upkeep().copyingBytes() : 0;
+        if (writingBytes == 0 != (now.writingBytes == 0)) {
+            volume.onChanged();
+        }
+        now.writingBytes = writingBytes;
+        now.copyingBytes = store.upkeep().copyingBytes();
+        volume.measure(nowNs, now, plan);
+
+        Planner.plan(limits, now, plan);
+
+        volume.apply(now, plan);
+        store.upkeep().unthrottle(plan.isUnthrottled);
+        store.warming(replay.isWorthWarming());
+        final WriteLimit limit = positions.writeLimit;
+        limit.reason = plan.slowReason;
+        limit.horizonNs = plan.horizonNs;
+        limit.roomBytesMin = plan.slowRoomBytesMin;
+        limit.untilBytes = logBytes + plan.slowUntilBytes;
+        limit.fromBytes = logBytes + plan.slowAfterBytes;
+        return plan;
+    }
+
+    private void measureState(final long nowNs, final long logBytes) {
         if (logBytes - activeLogBytes > idleLogBytesMax) {
             activeLogBytes = logBytes;
             activeNs = nowNs;
         }
-        final boolean isIdle = idleNs > 0 && nowNs - activeNs >= idleNs;
-        // A snapshot during the replay of a start would compete with it for the disk, and be outdated at its end.
-        final boolean isStarting = positions.applied.get() < Math.min(lastIndexAtStart, positions.committed.get());
-        final long dueNs = isCheap(nowNs) ? replayNs / 2 : replayNs;
-        if (isWorthASnapshot() && (isIdle || !isStarting && replayNs > 0 && expectedReplayNs() >= dueNs) || isIdle && hasShrunk()) {
-            policy.shortenReplay();
-        }
-        store.upkeep().idle(isIdle);
-        store.warming(!isStarting || counts.livePages.get() <= WARMED_PAGES_MAX || isReplayReadingMostPages());
-        return isIdle;
-    }
-
-    /** Extrapolates from the entries that were replayed so far. */
-    private boolean isReplayReadingMostPages() {
-        final long applied = positions.applied.get();
-        final long bytesPerEntry = (positions.appliedBytes.get() - covered.logBytes) / Math.max(1, applied - covered.index);
-        final long entries = lastIndexAtStart - covered.index;
-        return touchedPages(entries, entries * bytesPerEntry) > counts.livePages.get() / 2;
-    }
-
-    /** A snapshot that is cheap beside the work since the last one is taken at half the replay limit. Only a heavy load uses all of it. */
-    private boolean isCheap(final long nowNs) {
-        return nowNs - publishedNs >= RELAXED_INTERVAL_NS || positions.appliedBytes.get() - covered.logBytes >= store.liveBytes() / 2 ||
-            changesFewPages(nowNs);
-    }
-
-    /** Beyond the cache no snapshot is cheap, because misses wait for it. */
-    private boolean changesFewPages(final long nowNs) {
         final PageCache cache = storage.cache();
-        final long sinceFreezeNs = nowNs - publishedNs + positions.snapshotDurationNs.get();
-        return cache != null && store.liveBytes() <= cache.capacityBytes() && cache.dirtyBytes() <= sinceFreezeNs / RELAXED_NS_PER_BYTE;
+        now.isIdle = idleNs > 0 && nowNs - activeNs >= idleNs;
+        now.isCacheDirty = cache != null && cache.needsSnapshot();
+        now.isStarting = replay.isStarting();
+        now.isLeading = positions.leading.get() != 0;
+        now.isFailing = positions.snapshotsFailing.get() != 0;
+        now.durationNs = positions.snapshotDurationNs.get();
+        now.dirtyBytes = replay.dirtyBytes();
+        now.replayNs = replay.replayNs();
+        now.liveBytes = store.liveBytes();
+        now.liveStoredBytes = store.liveStoredBytes();
+        final long stateBytes = counts.livePages.get() * storage.state().tables().arena().pageSize();
+        now.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, now.liveBytes - stateBytes);
+        // These walk the chains, so they are computed only when the snapshots have changed.
+        if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex) {
+            measuredBytes = store.allBytes();
+            measuredIndex = store.releasableIndex() + store.newestIndex();
+            now.deadBytes = store.upkeep().deadBytes();
+            now.wasteBytes = store.upkeep().wasteBytes();
+            volume.onChanged();
+        }
     }
 
-    /** One small entry can delete a whole range or table. */
-    private boolean hasShrunk() {
-        final long liveBytes = counts.livePages.get() * storage.state().tables().arena().pageSize();
-        return liveBytes > 0 && store.liveBytes() - liveBytes >= Math.max(logBytesMin, store.liveBytes() / 4);
-    }
-
-    /** Little log can change many pages of a large state, and a replay would have to read each from the disk. Any thread. */
+    /** Any thread. */
     boolean isWorthASnapshot() {
-        final PageCache cache = storage.cache();
-        return positions.appliedBytes.get() - covered.logBytes >= logBytesMin || cache != null && cache.dirtyBytes() >= dirtyBytesMin;
+        return Planner.isWorthASnapshot(limits.unitBytes(), replay.logBytes(), storage.cache() == null ? 0 : replay.dirtyBytes());
     }
 
-    /** How long a restart would replay now. Any thread. */
-    long expectedReplayNs() {
-        return replayNsSince(covered);
-    }
-
-    /** Whether the log grows towards the next snapshot faster than this one is written. */
-    boolean isLate(final SnapshotWriter writer) {
-        final long logBytes = positions.appliedBytes.get() - frozen.logBytes;
-        if (logBytes < logBytesMin) {
-            return false;
-        }
-        final double used = Math.max(
-            replayNs == 0 ? 0 : (double)replayNsSince(frozen) / replayNs, triggerBytes == 0 ? 0 : (double)logBytes / triggerBytes);
-        final double progress = Math.min(1, (double)writer.bytesWritten() / Math.max(1, writer.bytesExpected()));
-        return used > HEAD_START + COMPLETION_TARGET * progress;
-    }
-
-    /** The state was frozen for a snapshot when this much log had been applied. */
-    void onFrozen(final long index, final long logBytes) {
-        frozen = new Mark(index, logBytes, counts.applyTimeNs.get());
-    }
-
-    void onPublished(final long nowNs) {
-        publishedNs = nowNs;
-        covered = frozen;
-    }
-
-    void onInstalled() {
-        covered = mark();
-    }
-
-    private Mark mark() {
-        return new Mark(positions.applied.get(), positions.appliedBytes.get(), counts.applyTimeNs.get());
-    }
-
-    private long replayNsSince(final Mark mark) {
-        final long logBytes = Math.max(0, positions.appliedBytes.get() - mark.logBytes);
-        final long livePages = counts.livePages.get();
-        final long touchedPages = touchedPages(positions.applied.get() - mark.index, logBytes);
-        final long readNs = Math.min(touchedPages * NS_PER_MISSED_PAGE,
-            livePages * (livePages <= WARMED_PAGES_MAX ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
-        return counts.applyTimeNs.get() - mark.applyTimeNs + logBytes * NS_PER_LOG_BYTE + readNs;
-    }
-
-    /** About how many pages a stretch of the log changes, if none is changed twice. */
-    static long touchedPages(final long entries, final long logBytes) {
-        return Math.max(entries, logBytes / LOG_BYTES_PER_PAGE);
-    }
-
-    /** How far the Applier was at some moment. */
-    private record Mark(long index, long logBytes, long applyTimeNs) {
+    /** The state in use is that of a snapshot now, or blank. */
+    void onRestored(final NodeState state, final long nowNs) {
+        history.restored(state.index(), positions.appliedBytes.get(), state.manifest() == null ? 0 : store.chainBytes(state.manifest()), nowNs);
+        replay.onRestored();
     }
 }

@@ -22,14 +22,17 @@ import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotPolicy;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.plan.Measurements;
+import io.cairn.snapshot.plan.Plan;
+import io.cairn.snapshot.plan.SnapshotHistory;
 import io.cairn.wal.WriteAheadLog;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
@@ -46,22 +49,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a snapshot is due, has the Applier freeze the state, writes it in the background, and has the log compacted.
+ * Carries out the {@link Plan}: has the Applier freeze the state, writes the snapshot in the background, and has the log compacted.
  *
  * <p>Crash argument: a snapshot is begun only for an index that is durable here (it is fsynced first, at every durability level), so a crash
  * never leaves a snapshot ahead of its log; it becomes visible by one rename; and the log is compacted only afterwards, up to the index
  * that the store no longer needs. A crash between the two leaves more log than needed, which the next start compacts.
  *
- * <p>A failed snapshot does not stop the node: the log is kept, the error is counted, the policy backs off and tries again.
+ * <p>A failed snapshot does not stop the node: the log is kept, the error is counted, and it is tried again after a backoff.
  */
 public final class SnapshotterAgent implements Agent {
     private enum State {
         IDLE, CAPTURING, FORCING, WRITING, REBUILDING
     }
 
-    private static final long RATIO_FLOOR_BYTES = 64 << 20;
-    /** Also how long a member may stay unready after its snapshot disk works again. */
-    private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long TIDY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1);
     /** While the log grows and nothing is due: each wake-up takes a core from the agents that commands pass. */
@@ -69,7 +69,7 @@ public final class SnapshotterAgent implements Agent {
     private static final long PARK_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(125);
 
     private final SnapshotStore store;
-    private final SnapshotPolicy policy;
+    private final SnapshotHistory history;
     private final SnapshotHandover handover;
     /** For what is sent to other members. */
     private final SnapshotHandover incrementHandover;
@@ -81,7 +81,7 @@ public final class SnapshotterAgent implements Agent {
     private final boolean isIncremental;
     private final boolean hasCustomMachine;
     /** Not where commits wait for the same disk, nor where the user or a profile chose a rate. */
-    private final boolean hurriesToSaveMemory;
+    private final boolean exceedsRateToSaveMemory;
     private final Wakeup applierWakeup;
     private final EpochClock epochClock;
     private final NanoClock nanoClock;
@@ -89,7 +89,8 @@ public final class SnapshotterAgent implements Agent {
     private final SimulationHooks hooks;
     private final Scrubber scrubber;
     private final OutcomeWriter outcomes;
-    private final FullDiskCompaction relief;
+    private final VolumeUpkeep volume;
+    private final PlannedCompaction plannedCompaction;
     private final SnapshotSchedule schedule;
     private final LogRelease release;
     private final Compaction compaction;
@@ -113,7 +114,9 @@ public final class SnapshotterAgent implements Agent {
     private State state = State.IDLE;
     private SnapshotWriter writer;
     private boolean hasTransferred;
+    private Plan plan = new Plan();
     private long begunNs;
+    private int formatVersionMax;
     private long nextTidyNs;
     /** Entries between state and log are missing here. */
     private volatile boolean isIncomplete;
@@ -154,10 +157,9 @@ public final class SnapshotterAgent implements Agent {
         log = storage.log();
         epochClock = settings.epochClock();
         nanoClock = settings.nanoClock();
-        policy = newPolicy(settings, storage);
         isIncremental = configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
         hasCustomMachine = !(storage.state().machine() instanceof KeyValueStateMachine);
-        hurriesToSaveMemory = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
+        exceedsRateToSaveMemory = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
         final long transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
         outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
@@ -166,18 +168,19 @@ public final class SnapshotterAgent implements Agent {
         scrubber = new Scrubber(
             log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null, nanoClock.nanoTime());
         sleepWatch = nanoClock instanceof SystemNanoClock ? new SleepWatch(SleepWatch.UPTIME, counts.sleptNs) : null;
-        schedule = new SnapshotSchedule(settings, policy, storage, positions, counts, nanoClock.nanoTime());
         received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
             positions, reports, received, received::incrementBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
-        relief = new FullDiskCompaction(log, store, policy, syncerRequests, logNeededFrom, statistics);
         release = new LogRelease(configuration, log, store, syncerRequests, logNeededFrom);
-        store.upkeep().logStart(this::logStart);
+        volume = new VolumeUpkeep(settings, storage, release, syncerRequests, logNeededFrom, positions, statistics);
+        schedule = new SnapshotSchedule(settings, storage, volume, positions, counts);
+        history = schedule.history;
+        plannedCompaction = new PlannedCompaction(store, statistics);
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
-        cache = new CacheUpkeep(storage, policy, positions, syncer, applier, statistics);
-        compaction = new Compaction(storage, policy, release);
+        cache = new CacheUpkeep(storage, positions, syncer, applier, statistics);
+        compaction = new Compaction(storage, history, release);
         pace = transfers == null || !settings.backgroundThreads() || transferBytesPerSecond == 0 ? null :
             new InstallPace(transferBytesPerSecond, nanoClock, transfers.receiver()::whileBusy);
         park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
@@ -190,27 +193,6 @@ public final class SnapshotterAgent implements Agent {
         if (pace != null) {
             store.installPace(pace);
         }
-    }
-
-    private static SnapshotPolicy newPolicy(final NodeSettings settings, final NodeStorage storage) {
-        final EffectiveConfiguration configuration = settings.configuration();
-        final NanoClock nanoClock = settings.nanoClock();
-        final SnapshotPolicy policy = new SnapshotPolicy(
-            new SnapshotPolicy.Settings()
-                .entries(configuration.integer(ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES))
-                .bytes(settings.hooks().scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES)))
-                .ratioFloorBytes(settings.hooks().scaled(RATIO_FLOOR_BYTES))
-                .backOffMaxNs(BACKOFF_MAX_NS)
-                .ratioPercent((int)(configuration.decimal(ConfigKeys.SNAPSHOT_TRIGGER_RATIO) * 100))
-                .intervalNs(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL)),
-            nanoClock.nanoTime());
-        storage.restoreReport().loaded().ifPresent(loaded -> policy.restored(
-            loaded.manifest().index(), 0, storage.snapshots().chainBytes(loaded.manifest()), nanoClock.nanoTime()));
-        final long sinceMs = storage.restoreReport().loaded().map(loaded -> loaded.manifest().createdMs()).orElseGet(storage::firstTimestampMs);
-        if (sinceMs != 0) {
-            policy.countsSince(sinceMs, settings.epochClock().time(), nanoClock.nanoTime());
-        }
-        return policy;
     }
 
     /** @return where the Sequencer says who needs a snapshot. */
@@ -254,7 +236,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** @return how long a restart would replay now. Any thread. */
     public long expectedReplayNs() {
-        return schedule.expectedReplayNs();
+        return schedule.replay.replayNs();
     }
 
     /**
@@ -267,7 +249,7 @@ public final class SnapshotterAgent implements Agent {
     }
 
     /**
-     * Any thread: the engine is closing. Merges stop, and snapshots are written at full speed.
+     * Any thread: the engine is closing. Compactions stop, and snapshots are written at full speed.
      *
      * @return as {@link #demand()}.
      */
@@ -288,7 +270,7 @@ public final class SnapshotterAgent implements Agent {
     public long parkNs() {
         final boolean isBusy = state != State.IDLE || received.isActive() || isIncomplete || hasTransferred ||
             transfers != null && transfers.isActive() ||
-            storage.snapshotRemoval().isFreeing() || store.upkeep().isMerging() || compaction.isRunning();
+            storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || plan.isShortOfSpace && !plan.isFull || compaction.isRunning();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy);
         return pause.limit(isBusy ? PARK_BUSY_NS : parkNs);
@@ -309,7 +291,7 @@ public final class SnapshotterAgent implements Agent {
         hasTransferred |= work > 0;
         compaction.updateStatus();
         cache.tick(nowNs, state == State.IDLE);
-        keepUp();
+        replan(nowNs);
         return work + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
             case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild(nowNs) ? rebuild(nowNs) : decide(nowNs);
             case REBUILDING -> rebuild(nowNs);
@@ -319,81 +301,105 @@ public final class SnapshotterAgent implements Agent {
         };
     }
 
-    /** The rate limit and the pauses spare the log's disk, but must not let the log or the changed pages grow without bound. */
-    private void keepUp() {
-        final boolean isHurried = isClosing || (state == State.WRITING ?
-            policy.isDirty() || schedule.isLate(writer) || hurriesToSaveMemory && cache.hasTooManyCopies() :
-            store.upkeep().isMerging() && cache.isUnderPressure());
-        store.upkeep().hurry(isHurried);
-        if (isHurried) {
+    private void replan(final long nowNs) {
+        if (state == State.IDLE) {
+            takeDemands();
+            cache.forgetFailure(positions.applied.get());
+        }
+        final Measurements now = schedule.now;
+        now.isClosing = isClosing;
+        now.isFallbackNeeded = isClosing || isReceiving() || store.newestIndex() > positions.applied.get() || volume.hasFailedToVerify(nowNs);
+        now.writingNs = nowNs - begunNs;
+        now.hasTooManyCopies = state == State.WRITING && exceedsRateToSaveMemory && cache.hasTooManyCopies();
+        plannedCompaction.measure(nowNs, now, now.isIdle || plan.isShortOfSpace, compaction.isRunning());
+        plan = schedule.plan(nowNs, cache.snapshotIndex(), writer);
+        log.allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isReleasing());
+        log.allocator().spareMemory(store.exceedsMemory());
+        if (plan.isUnthrottled) {
             pause.cancel();
             storage.snapshotRemoval().hurry();
         }
-        if (isClosing) {
+        if (now.isClosing) {
             store.upkeep().onClosing();
         }
     }
 
-    /** The log is about to go if a received snapshot is ahead of the state, or its disk is full. */
-    private long logStart() {
-        return store.newestIndex() > positions.applied.get() || log.allocator().isOutOfSpace() ? Long.MAX_VALUE :
-            Math.max(scrubber.intactFromIndex(), Math.max(log.firstIndex(), syncerRequests.releaseBelow()));
+    private void takeDemands() {
+        for (CompletableFuture<SnapshotManifest> demand = demands.poll(); demand != null; demand = demands.poll()) {
+            waiting.add(demand);
+        }
+        // A demand is forgotten if there is nothing to write, as while a received snapshot is ahead of the state; who asked still waits.
+        if (transfers != null && transfers.takeSnapshotWanted() || !waiting.isEmpty()) {
+            history.demand();
+        }
     }
 
     private void onDamage(final SnapshotFinding finding) {
         Scrubber.report(finding, statistics);
-        policy.demand();
+        history.demand();
     }
 
     private int rebuild(final long nowNs) {
-        final boolean isOver = cache.endRebuild(nowNs);
+        final boolean isOver = cache.endRebuild();
+        if (isOver) {
+            schedule.onRestored(storage.state(), nowNs);
+        }
         state = isOver ? State.IDLE : State.REBUILDING;
         isIncomplete = cache.isIncomplete();
         return isOver ? 1 : 0;
     }
 
     private int decide(final long nowNs) {
-        CompletableFuture<SnapshotManifest> demand = demands.poll();
-        while (demand != null) {
-            waiting.add(demand);
-            policy.demand();
-            demand = demands.poll();
-        }
-        if (transfers != null && transfers.takeSnapshotWanted()) {
-            policy.demand();
-        }
         final long applied = positions.applied.get();
-        final int relieved = isReceiving() ? 0 : relief.doWork(nowNs) + compaction.doWork(applied);
-        policy.newest(store.newestIndex());
-        final boolean isIdle = schedule.tick(nowNs);
-        log.allocator().trim(isIdle || compaction.isReleasing());
-        log.allocator().spareMemory(store.exceedsMemory());
-        if (!waiting.isEmpty()) {
-            if (applied == store.newestIndex()) {
-                answerWithNewest();
-                return 1;
-            }
-            // The policy forgets a demand that it finds nothing for, as while a snapshot that was received is ahead of the state; who asked waits.
-            policy.demand();
-        }
-        cache.retryFailed(applied);
-        final SnapshotPolicy.Trigger trigger = policy.evaluate(cache.snapshotIndex(), positions.appliedBytes.get(), nowNs);
-        if (trigger != SnapshotPolicy.Trigger.NONE) {
-            if (!isReceiving()) {
-                // Where one snapshot is due after the other, there is no other time for it.
-                store.removeExpendable();
-            }
-            policy.begun();
-            cache.onSnapshotBegun();
-            begunNs = nowNs;
-            statistics.onSnapshotBegun();
-            hooks.onSnapshotBegun(trigger);
-            handover.request();
-            applierWakeup.signal();
-            state = State.CAPTURING;
+        if (!waiting.isEmpty() && applied == store.newestIndex()) {
+            answerWithNewest();
             return 1;
         }
-        return relieved + (isReceiving() || isClosing || !pause.isOver(nowNs) ? 0 : pause.charge(nowNs, tidy(nowNs)));
+        final int compacted = isReceiving() ? 0 : compaction.doWork(applied);
+        if (plan.action == Plan.Action.SNAPSHOT) {
+            begin(nowNs);
+            return 1;
+        }
+        final int reclaimed = isReceiving() || isClosing ? 0 : reclaim(nowNs);
+        return compacted + reclaimed + (isReceiving() || isClosing || !pause.isOver(nowNs) ? 0 : pause.charge(nowNs, tidy(nowNs)));
+    }
+
+    private int reclaim(final long nowNs) {
+        final boolean isLogCurrent = store.newestIndex() <= positions.applied.get();
+        if (plan.isShortOfSpace && isLogCurrent) {
+            volume.releaseTrailingLog(nowNs);
+        }
+        if (plan.action == Plan.Action.COMPACT && !compaction.isRunning()) {
+            return plannedCompaction.begin(plan.reason);
+        }
+        if (plan.action == Plan.Action.KEEP_FALLBACK) {
+            volume.setFallbackDropped(false, schedule.now.freeBytes);
+            return 1;
+        }
+        if (plan.action == Plan.Action.DROP_FALLBACK && volume.tryDropFallback(nowNs, schedule.now.freeBytes)) {
+            store.removeExpendable();
+            volume.releaseTrailingLog(nowNs);
+            volume.onReleased(nanoClock.nanoTime());
+            return 1;
+        }
+        return 0;
+    }
+
+    private void begin(final long nowNs) {
+        if (!isReceiving()) {
+            // Where one snapshot is due after the other, there is no other time for it.
+            store.removeExpendable();
+        }
+        history.begun();
+        cache.onSnapshotBegun();
+        begunNs = nowNs;
+        // The state records a level only once it is committed, and the snapshot is of this state or a later one.
+        formatVersionMax = FeatureLevel.snapshotFormat(positions.stateFeatureLevel.get());
+        statistics.onSnapshotBegun(plan.reason);
+        hooks.onSnapshotBegun(plan.reason);
+        handover.request();
+        applierWakeup.signal();
+        state = State.CAPTURING;
     }
 
     /** What a snapshot that is being received is built on must not be tidied away. */
@@ -411,20 +417,19 @@ public final class SnapshotterAgent implements Agent {
             }
         }
         waiting.clear();
-        policy.cancelled();
     }
 
-    /** Merging and retention: while there is work, one slice after the other; while there is none, a look ten times a second. */
+    /** Compaction and retention: while there is work, one slice after the other; while there is none, a look ten times a second. */
     private int tidy(final long nowNs) {
         if (nowNs - nextTidyNs < 0) {
             final int scrubbed = scrubber.doWork(nowNs);
             if (scrubber.takeDamaged()) {
-                policy.demand();
+                history.demand();
             }
             return scrubbed;
         }
         final int work = store.doWork(nowNs);
-        nextTidyNs = work > 0 || store.upkeep().isMerging() ? nowNs : nowNs + TIDY_INTERVAL_NS;
+        nextTidyNs = work > 0 || store.upkeep().isRewriting() ? nowNs : nowNs + TIDY_INTERVAL_NS;
         if (store.newestIndex() <= positions.applied.get()) {
             release.request();
         }
@@ -440,7 +445,7 @@ public final class SnapshotterAgent implements Agent {
         if (!handover.isCaptured()) {
             return 0;
         }
-        schedule.onFrozen(handover.index(), handover.logBytes());
+        schedule.replay.onFrozen(handover.index(), handover.logBytes());
         syncerRequests.requestForce(handover.index());
         state = State.FORCING;
         return 1;
@@ -457,6 +462,7 @@ public final class SnapshotterAgent implements Agent {
             .createdMs(epochClock.time())
             .walChain(handover.chain())
             .configuration(handover.configuration())
+            .formatVersionMax(formatVersionMax)
             .incremental(isIncremental);
         try {
             writer = store.begin(request);
@@ -469,12 +475,16 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private int write(final long nowNs) {
-        // A merge that has fallen behind the increments goes first.
-        final int work = store.doWork(nowNs) > 0 ? 1 : writer.doWork(nowNs);
+        final long damagedBefore = store.damage().damagedCount();
+        final int work = store.doWork(nowNs) + writer.doWork(nowNs);
         if (writer.isDone()) {
             final SnapshotWriter done = writer;
             if (done.state() == SnapshotWriter.State.PUBLISHED) {
                 published(done.manifest().orElseThrow(), nanoClock.nanoTime());
+            } else if (store.damage().damagedCount() != damagedBefore) {
+                // Cleaning has met damage, which was reported. The next snapshot does without those files, and serves whoever waits.
+                history.cancelled();
+                finish();
             } else {
                 failed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
             }
@@ -484,13 +494,18 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private void published(final SnapshotManifest manifest, final long nowNs) {
-        policy.published(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
-        statistics.onSnapshot(nowNs - begunNs, manifest, store.list().stream().mapToLong(SnapshotManifest::lengthBytes).sum());
-        schedule.onPublished(nowNs);
+        history.published(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
+        statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
+        schedule.replay.onPublished();
         cache.onPublished(nowNs - begunNs);
         final boolean isCurrent = handover.isCurrent();
         finish();
         release.request();
+        if (plan.isShortOfSpace && !isReceiving()) {
+            store.removeExpendable();
+            volume.releaseTrailingLog(nowNs);
+        }
+        volume.onReleased(nowNs);
         if (isCurrent) {
             waiting.forEach(future -> future.complete(manifest));
             waiting.clear();
@@ -498,7 +513,7 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private void failed(final SnapshotException cause) {
-        policy.failed(nanoClock.nanoTime());
+        history.failed(nanoClock.nanoTime());
         cache.onFailed();
         statistics.onSnapshotFailure(cause);
         compaction.fail(cause);
@@ -585,7 +600,7 @@ public final class SnapshotterAgent implements Agent {
 
         @Override
         public void demandSnapshot() {
-            policy.demand();
+            history.demand();
         }
 
         @Override
@@ -600,8 +615,7 @@ public final class SnapshotterAgent implements Agent {
 
         @Override
         public void onStateReplaced(final NodeState next, final long nowNs) {
-            policy.restored(next.index(), positions.appliedBytes.get(), store.chainBytes(next.manifest()), nowNs);
-            schedule.onInstalled();
+            schedule.onRestored(next, nowNs);
             isIncomplete = false;
         }
 

@@ -1,0 +1,70 @@
+package io.cairn.fsm.page;
+
+import org.agrona.UnsafeApi;
+
+import java.util.BitSet;
+
+/**
+ * Zeroes the bytes of a page that hold nothing, so that they compress well and deleted values do not reach the disk. Everything else keeps its
+ * offset, so the result can stand in for the original. For copies of pages only. One thread at a time.
+ */
+public final class UnusedBytes {
+    private final int pageSize;
+    private final BitSet used;
+
+    /**
+     * @param pageSize in bytes.
+     */
+    public UnusedBytes(final int pageSize) {
+        this.pageSize = pageSize;
+        used = new BitSet(pageSize);
+    }
+
+    /**
+     * Zeroes the free and dead bytes. A page whose header and slots do not add up is left as it is.
+     *
+     * @param page address of a copy.
+     */
+    public void clear(final long page) {
+        final int type = PageDescriptor.type(page);
+        if (type == PageDescriptor.TYPE_OVERFLOW) {
+            final int length = PageDescriptor.overflowLength(page);
+            if (length > 0 && length < pageSize) {
+                zero(page, PageDescriptor.HEADER_LENGTH + length, pageSize);
+            }
+        } else if ((type == PageDescriptor.TYPE_LEAF || type == PageDescriptor.TYPE_BRANCH) && markUsed(page)) {
+            for (int from = used.nextClearBit(0); from < pageSize; ) {
+                final int next = used.nextSetBit(from);
+                final int to = next < 0 ? pageSize : next;
+                zero(page, from, to);
+                from = used.nextClearBit(to);
+            }
+        }
+    }
+
+    private boolean markUsed(final long page) {
+        final int count = SlottedPage.count(page);
+        used.clear();
+        boolean isInside = mark(0, PageDescriptor.HEADER_LENGTH + count * PageDescriptor.SLOT_LENGTH) &&
+            mark((int)(SlottedPage.prefixAddress(page) - page), SlottedPage.prefixLength(page));
+        for (int i = 0; isInside && i < count; i++) {
+            final long slot = SlottedPage.slot(page, i);
+            isInside = mark(SlottedPage.heapOffset(slot), SlottedPage.entryLength(slot, SlottedPage.isLeaf(page)));
+        }
+        return isInside && used.cardinality() == SlottedPage.usedLength(page, pageSize);
+    }
+
+    private boolean mark(final int offset, final int length) {
+        final boolean isInside = length >= 0 && length <= pageSize - offset;
+        if (isInside) {
+            used.set(offset, offset + length);
+        }
+        return isInside || length == 0;
+    }
+
+    private static void zero(final long page, final int from, final int to) {
+        if (from < to) {
+            UnsafeApi.setMemory(page + from, to - from, (byte)0);
+        }
+    }
+}

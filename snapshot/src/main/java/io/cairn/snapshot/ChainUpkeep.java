@@ -1,0 +1,158 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.chain.ChainUsage;
+import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.snapshot.plan.CleaningPace;
+import io.cairn.wal.io.StorageException;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Measures the newest chain for {@link CleaningPace}, and knows how far a compaction has come. Chains are given with their top first.
+ *
+ * <p>Owner: the Snapshotter.
+ */
+final class ChainUpkeep {
+    /** A step of cleaning is this many times the size of a small state. */
+    private static final int STEP_FACTOR = 4;
+
+    final ChainUsage usage;
+    /** No file older than this index is to be kept; 0 unless a compaction is under way. */
+    long compactionIndex;
+    long copyBytesMax = Long.MAX_VALUE;
+    boolean isClosing;
+
+    private final SnapshotContext context;
+    private final SnapshotCatalog catalog;
+
+    ChainUpkeep(final SnapshotContext context, final SnapshotCatalog catalog) {
+        this.context = context;
+        this.catalog = catalog;
+        usage = new ChainUsage(context.storageIo(), context.dir());
+    }
+
+    /** The size that so many pages will probably have, going by a snapshot of the same state. */
+    static long estimatedBytes(final SnapshotManifest like, final int pages) {
+        return (long)((double)like.liveStoredBytes() / Math.max(1, like.pages().livePages()) * pages);
+    }
+
+    /**
+     * Whether a snapshot writes all pages from memory instead of an increment. That is so if it costs little more, and in a format without
+     * cleaning also when the chain is too long or too wasteful.
+     */
+    boolean prefersFull(
+        final List<SnapshotManifest> chain, final long index, final int formatVersion, final int changedPages, final int livePages,
+        final boolean isInMemory) {
+        final SnapshotManifest base = chain.get(0);
+        final long unchangedBytes = estimatedBytes(base, livePages - changedPages);
+        final long[] needed = new long[chain.size()];
+        needed[0] = unchangedBytes;
+        final CleaningPace pace = measure(chain, index, needed, changedPages);
+        final boolean isCheap = (pace.changedBytes + (isInMemory ? pace.otherBytes : 0)) * 100 >
+            (pace.changedBytes + unchangedBytes) * context.incrementPercentMax();
+        if (formatVersion >= SnapshotLayout.RECORDS_VERSION) {
+            return context.chainMax() == 0 || isCheap && unchangedBytes <= pace.copyBytesMax;
+        }
+        return chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX) || unchangedBytes <= pace.copyBytesMax &&
+            (isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes()) && (!isClosing || unchangedBytes <= stepBytes()));
+    }
+
+    /** What a snapshot copies besides its changed pages. */
+    CleaningPace.Choice choose(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
+        return measure(chain, index, neededBytes, changedPages).choose();
+    }
+
+    /**
+     * What the next step of a compaction copies. A format without cleaning takes everything at once.
+     *
+     * @throws StorageException if there is no room to finish the compaction.
+     */
+    CleaningPace.Choice chooseStep(final List<SnapshotManifest> chain, final long[] neededBytes) {
+        final SnapshotManifest top = chain.get(0);
+        final CleaningPace pace = measure(chain, top.index(), neededBytes, 0);
+        final long allBytes = Arrays.stream(neededBytes).sum();
+        final boolean hasRecords = top.layout().header().hasRecords();
+        final long roomBytes = hasRecords ? CleaningPace.roomBytes(pace.storedBytes, neededBytes) : allBytes;
+        if (roomBytes > pace.copyBytesMax) {
+            throw new StorageException(StorageException.Kind.NO_SPACE, context.dir(),
+                "cleaning needs " + roomBytes + " free bytes, and " + pace.copyBytesMax + " are available: delete data or make room");
+        }
+        // One full snapshot is simpler than two steps, where it is small.
+        return !hasRecords || allBytes <= Math.min(stepBytes(), pace.copyBytesMax) ? new CleaningPace.Choice(allBytes, 0) : pace.choose();
+    }
+
+    private CleaningPace measure(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
+        final SnapshotManifest base = chain.get(0);
+        final CleaningPace pace = new CleaningPace();
+        pace.storedBytes = storedBytes(chain);
+        pace.liveBytes = neededBytes;
+        pace.changedBytes = estimatedBytes(base, changedPages);
+        pace.logBytes = logBytes(index);
+        pace.otherBytes = Math.max(0, pace.logBytes - logBytes(base.index())) / 2 + base.machineBytes();
+        final long freeBytes = context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - base.machineBytes() -
+            (long)changedPages * base.pages().pageSize() - SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages());
+        pace.copyBytesMax = Math.max(0, Math.min(copyBytesMax, freeBytes));
+        pace.stepBytes = isClosing ? 0 : stepBytes();
+        pace.compactedCount = compactionIndex > 0 && index >= compactionIndex && !isClosing ? compactedCount(chain) : 0;
+        pace.lengthMax = context.chainMax();
+        return pace;
+    }
+
+    private long stepBytes() {
+        return Math.max(1, STEP_FACTOR * Math.min(context.smallStateBytes(), Long.MAX_VALUE / 16));
+    }
+
+    private static long[] storedBytes(final List<SnapshotManifest> chain) {
+        return Cleaning.oldestFirst(chain.stream().mapToLong(SnapshotManifest::contentBytes).toArray());
+    }
+
+    /** Log before an index that is kept only for the fallback. */
+    long logBytes(final long index) {
+        if (!context.fallback()) {
+            return 0;
+        }
+        final long releasedBytes = context.releasableLogBytes().applyAsLong(catalog.releasableIndex(0));
+        return Math.max(0, context.releasableLogBytes().applyAsLong(index) - releasedBytes);
+    }
+
+    /**
+     * How many of the oldest elements the compaction has yet to clean. Its first cycle ends with a chain of which no file is older than its index.
+     * The second one leaves that chain to the fallback.
+     */
+    int compactedCount(final List<SnapshotManifest> chain) {
+        if (!isCompact(chain)) {
+            return (int)chain.stream().filter(element -> element.index() < compactionIndex).count();
+        }
+        if (!context.fallback() || catalog.fallback() != null && isCompact(catalog.chain(catalog.fallback()))) {
+            return 0;
+        }
+        int depth = chain.size() - 1;
+        while (depth > 0 && !isCompact(catalog.chain(chain.get(depth)))) {
+            depth--;
+        }
+        return chain.size() - depth;
+    }
+
+    private boolean isCompact(final List<SnapshotManifest> chain) {
+        return chain != null && chain.get(chain.size() - 1).index() >= compactionIndex;
+    }
+
+    /** About what the compaction has yet to write. */
+    long compactionBytesLeft(final List<SnapshotManifest> chain) {
+        final long liveBytes = chain.get(0).liveStoredBytes();
+        final long cleanBytes = chain.subList(0, chain.size() - compactedCount(chain)).stream().mapToLong(SnapshotManifest::contentBytes).sum();
+        final long cycleBytes = compactedCount(chain) == 0 ? 0 : Math.max(0, liveBytes - cleanBytes);
+        return cycleBytes + (context.fallback() && !isCompact(chain) ? liveBytes : 0);
+    }
+
+    /**
+     * The free bytes that cleaning a chain from end to end needs.
+     *
+     * @throws RuntimeException if an index cannot be read.
+     */
+    long roomBytes(final List<SnapshotManifest> chain) {
+        Cleaning.follow(usage, chain);
+        return CleaningPace.roomBytes(storedBytes(chain), Cleaning.oldestFirst(usage.liveBytes()));
+    }
+}

@@ -1,0 +1,141 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.chain.ChainPages;
+import io.cairn.snapshot.chain.ChainUsage;
+import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.snapshot.format.PageEncoder;
+import io.cairn.snapshot.format.PageProvider;
+import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.snapshot.plan.CleaningPace;
+import io.cairn.wal.io.StorageException;
+import org.agrona.CloseHelper;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The unchanged pages that one snapshot copies from the files of its chain: chooses them, reads them, and says which elements the snapshot still
+ * needs. The old files are only read, so a crash needs no argument beyond that of the {@link Publication}.
+ *
+ * <p>Owner: the Snapshotter.
+ */
+final class Cleaning implements PageProvider, AutoCloseable {
+    private final SnapshotContext context;
+    private final ChainUsage usage;
+    /** The top first, as is every array here. */
+    private final List<SnapshotManifest> chain;
+    private final PageBitmap live;
+    private final PageBitmap stored;
+    private final long[] keptBytes;
+    private final PageBitmap copied = new PageBitmap();
+    private long copiedBytes;
+    private SnapshotChain sources;
+    private ChainPages pages;
+
+    /**
+     * @param live   the pages of the new snapshot.
+     * @param stored those that have changed; {@link #open} adds the copied ones.
+     * @throws DamagedChainException if an index of the chain is damaged.
+     */
+    Cleaning(
+        final SnapshotContext context, final ChainUsage usage, final List<SnapshotManifest> chain, final PageBitmap live, final PageBitmap stored) {
+        this.context = context;
+        this.usage = usage;
+        this.chain = chain;
+        this.live = live;
+        this.stored = stored;
+        follow(usage, chain);
+        keptBytes = new long[chain.size()];
+        for (int page = live.next(0); page < live.pageCount(); page = live.next(page + 1)) {
+            if (!stored.contains(page)) {
+                if (usage.depth(page) < 0) {
+                    throw new SnapshotException("page " + page + " is unchanged, but not in the snapshot " + chain.get(0).name());
+                }
+                keptBytes[usage.depth(page)] += usage.length(page);
+            }
+        }
+    }
+
+    /** @throws DamagedChainException if an index of the chain is damaged. */
+    static void follow(final ChainUsage usage, final List<SnapshotManifest> chain) {
+        final Findings damage = usage.follow(chain.stream().map(SnapshotManifest::layout).toList());
+        if (damage != null) {
+            throw new DamagedChainException(SnapshotFinding.of(damage), null);
+        }
+    }
+
+    /** The same values, the oldest element first. */
+    static long[] oldestFirst(final long[] values) {
+        return IntStream.range(0, values.length).mapToLong(i -> values[values.length - 1 - i]).toArray();
+    }
+
+    /** The bytes of each element that the new snapshot needs, the oldest first. */
+    long[] neededBytes() {
+        return oldestFirst(keptBytes);
+    }
+
+    /** Chooses the pages and opens their files. */
+    void open(final CleaningPace.Choice choice, final PageEncoder encoder) {
+        final long[] quota = new long[chain.size()];
+        long left = choice.oldestBytes();
+        for (int depth = chain.size() - 1; depth >= 0; depth--) {
+            quota[depth] = depth < choice.newestCount() ? keptBytes[depth] : Math.min(left, keptBytes[depth]);
+            left -= Math.min(left, quota[depth]);
+        }
+        final List<SnapshotLayout> layouts = IntStream.range(0, quota.length).filter(depth -> quota[depth] > 0)
+            .mapToObj(depth -> chain.get(depth).layout()).toList();
+        copied.reset(live.pageCount());
+        for (int page = live.next(0); !layouts.isEmpty() && page < live.pageCount(); page = live.next(page + 1)) {
+            final int depth = usage.depth(page);
+            if (!stored.contains(page) && quota[depth] > 0) {
+                quota[depth] -= usage.length(page);
+                keptBytes[depth] -= usage.length(page);
+                copiedBytes += usage.length(page);
+                copied.add(page);
+                stored.add(page);
+            }
+        }
+        sources = SnapshotChain.openFor(context.storageIo(), context.dir(), layouts, copied);
+        if (!sources.isValid()) {
+            throw new DamagedChainException(SnapshotFinding.of(sources), null);
+        }
+        if (!layouts.isEmpty()) {
+            pages = new ChainPages(sources, encoder, SnapshotBuild.exceedsSystemCache(context, chain.get(0).liveBytes()));
+        }
+    }
+
+    /** Names the chain that is left: from the newest to the oldest element that has a page of the new snapshot. None makes it a full one. */
+    void describe(final SnapshotManifest.Builder manifest) {
+        final int[] needed = IntStream.range(0, keptBytes.length).filter(depth -> keptBytes[depth] > 0).toArray();
+        manifest.base = needed.length == 0 ? null : ManifestText.reference(chain.get(needed[0]));
+        manifest.oldest = needed.length == 0 ? null : chain.get(needed[needed.length - 1]).name();
+        manifest.liveRecordBytes = Arrays.stream(keptBytes).sum();
+    }
+
+    long copiedBytes() {
+        return copiedBytes;
+    }
+
+    boolean contains(final int pageId) {
+        return copied.contains(pageId);
+    }
+
+    /** @throws DamagedChainException if the page is damaged. */
+    @Override
+    public int copy(final int pageId, final long target) {
+        try {
+            return pages.copy(pageId, target);
+        } catch (final StorageException e) {
+            throw sources.isValid() ? e : new DamagedChainException(SnapshotFinding.of(sources), e);
+        }
+    }
+
+    @Override
+    public void close() {
+        CloseHelper.closeAll(pages, sources);
+        pages = null;
+    }
+}

@@ -1,0 +1,142 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.SnapshotManifest.PageImage;
+import io.cairn.snapshot.format.MachineFiles;
+import io.cairn.snapshot.format.PageEncoder;
+import io.cairn.snapshot.format.SnapshotBuffers;
+import io.cairn.snapshot.format.StoredFile;
+import org.agrona.CloseHelper;
+
+import java.util.List;
+
+/**
+ * One step of a compaction: a snapshot of the same state as the newest, made from files alone, that stores the live pages of the oldest elements.
+ * It has the same index and a later {@code created}. Crash: as for any snapshot, see {@link Publication}.
+ *
+ * <p>Owner: the Snapshotter.
+ */
+final class SnapshotRewrite {
+    private final SnapshotContext context;
+    private final SnapshotManifest top;
+    private final SnapshotBuffers buffers;
+    private final PageEncoder encoder;
+    private Cleaning cleaning;
+    private SnapshotBuild build;
+    private long bytesWritten;
+    private boolean pagesDone;
+    private boolean filesQueued;
+    private boolean filesDone;
+
+    /**
+     * Chooses the pages and begins the files.
+     *
+     * @throws DamagedChainException if the chain is damaged. After any exception nothing is left.
+     */
+    SnapshotRewrite(final SnapshotContext context, final SnapshotShelf shelf, final ChainUpkeep upkeep, final List<SnapshotManifest> chain) {
+        this.context = context;
+        top = chain.get(0);
+        buffers = new SnapshotBuffers(context.sliceBytes());
+        encoder = new PageEncoder(top.pages().pageSize(), top.formatVersion());
+        try {
+            open(shelf, upkeep, chain);
+        } catch (final RuntimeException e) {
+            cancel();
+            throw e;
+        }
+    }
+
+    private void open(final SnapshotShelf shelf, final ChainUpkeep upkeep, final List<SnapshotManifest> chain) {
+        final PageImage image = top.pages();
+        Cleaning.follow(upkeep.usage, chain);
+        buffers.live().reset(image.pageCount());
+        buffers.stored().reset(image.pageCount());
+        for (int page = 0; page < image.pageCount(); page++) {
+            if (upkeep.usage.depth(page) >= 0) {
+                buffers.live().add(page);
+            }
+        }
+        cleaning = new Cleaning(context, upkeep.usage, chain, buffers.live(), buffers.stored());
+        cleaning.open(upkeep.chooseStep(chain, cleaning.neededBytes()), encoder);
+        final SnapshotManifest.Builder manifest = new SnapshotManifest.Builder();
+        manifest.formatVersion = top.formatVersion();
+        manifest.index = top.index();
+        manifest.term = top.term();
+        manifest.timestampMs = top.timestampMs();
+        manifest.createdMs = shelf.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
+        manifest.walChain = top.walChain();
+        manifest.clusterId = top.clusterId();
+        manifest.machineName = top.machineName();
+        manifest.machineVersion = top.machineVersion();
+        manifest.configuration = top.configuration();
+        manifest.pages =
+            new PageImage(image.epoch(), image.catalogRoot(), image.pageSize(), image.pageCount(), image.livePages(), buffers.stored().cardinality());
+        cleaning.describe(manifest);
+        build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes() + top.machineBytes());
+        build.open();
+    }
+
+    SnapshotManifest top() {
+        return top;
+    }
+
+    long bytesWritten() {
+        return bytesWritten;
+    }
+
+    long bytesExpected() {
+        return cleaning.copiedBytes() + top.machineBytes();
+    }
+
+    /**
+     * One slice.
+     *
+     * @return what was published, or null while there is more to do.
+     * @throws DamagedChainException if a page of the chain is damaged. After any exception nothing is left.
+     */
+    SnapshotManifest doWork() {
+        try {
+            return step();
+        } catch (final RuntimeException e) {
+            cancel();
+            throw e;
+        }
+    }
+
+    private SnapshotManifest step() {
+        if (!pagesDone) {
+            final int written = build.pagesSlice(cleaning);
+            pagesDone = written < 0;
+            bytesWritten += Math.max(0, written);
+        } else if (!filesQueued) {
+            filesQueued = true;
+            for (final StoredFile file : MachineFiles.of(top.layout())) {
+                final String name = file.name().substring(MachineFiles.DIRECTORY.length() + 1);
+                build.machine().copy(context.dir().resolve(top.name()).resolve(file.name()), name);
+            }
+        } else if (!filesDone) {
+            final int copied = build.machine().adoptSlice();
+            filesDone = copied < 0;
+            bytesWritten += Math.max(0, copied);
+        } else {
+            build.machine().requireSame(MachineFiles.of(top.layout()));
+            final SnapshotManifest published = build.publish();
+            release();
+            return published;
+        }
+        return null;
+    }
+
+    /** Gives up and removes what was written. */
+    void cancel() {
+        if (build != null) {
+            build.discard();
+        }
+        release();
+    }
+
+    private void release() {
+        CloseHelper.quietClose(cleaning);
+        encoder.close();
+        buffers.close();
+    }
+}

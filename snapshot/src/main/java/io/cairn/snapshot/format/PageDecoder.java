@@ -1,0 +1,104 @@
+package io.cairn.snapshot.format;
+
+import io.cairn.fsm.page.PageDescriptor;
+import io.cairn.wal.io.NativeMemory;
+import net.jpountz.lz4.LZ4Exception;
+import org.agrona.BufferUtil;
+import org.agrona.UnsafeApi;
+
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+/**
+ * Turns records into pages. Any thread. A thread borrows a scratch buffer for the microseconds that decoding takes and never during I/O, so a few
+ * buffers serve any number of threads.
+ */
+public final class PageDecoder {
+    private static final int BUFFERS = 16;
+    private static final int SIZE = PageDescriptor.PAGE_SIZE_MAX;
+    /** Each holds a record, then a page. */
+    private static final AtomicReferenceArray<ByteBuffer> FREE = new AtomicReferenceArray<>(BUFFERS);
+
+    private PageDecoder() {
+    }
+
+    /** Loads the codec now, so that a page miss on a nearly full stack does not have to. */
+    public static void prepare() {
+        Objects.requireNonNull(Lz4.DECOMPRESSOR);
+        giveBack(take());
+    }
+
+    /**
+     * Verifies the checksum of a record, and only then decodes it.
+     *
+     * @param place    {@link PageRecord#isValid valid}.
+     * @param record   address of the bytes that were read; may be that of the page.
+     * @param page     address for the result.
+     * @param findings takes what is wrong; may be null.
+     * @return false if the record is damaged, or is that of another page.
+     */
+    public static boolean read(
+        final int pageId, final long place, final int checksum, final long record, final long page, final int pageSize, final Findings findings) {
+        final int length = PageRecord.length(place);
+        final int computed = Checksums.of(record, length);
+        if (computed != checksum) {
+            if (findings != null) {
+                findings.addChecksum(PageFile.FILE_NAME, PageRecord.position(place), pageId, length, computed, checksum);
+            }
+            return false;
+        }
+        final boolean isDecoded = decode(PageRecord.encoding(place), record, length, page, pageSize);
+        if (isDecoded && PageDescriptor.pageId(page) == pageId) {
+            return true;
+        }
+        if (findings != null) {
+            findings.add(PageFile.FILE_NAME, PageRecord.position(place), pageId,
+                isDecoded ? "it says it is page " + PageDescriptor.pageId(page) : "its checksum matches, but it does not decode to a page");
+        }
+        return false;
+    }
+
+    /** @return false if the bytes are no page in that encoding. */
+    static boolean decode(final int encoding, final long record, final int length, final long page, final int pageSize) {
+        if (encoding == PageRecord.RAW) {
+            if (record != page) {
+                UnsafeApi.copyMemory(record, page, pageSize);
+            }
+            return true;
+        }
+        final ByteBuffer scratch = take();
+        try {
+            final long address = BufferUtil.address(scratch);
+            UnsafeApi.copyMemory(record, address, length);
+            if (encoding == PageRecord.PACKED) {
+                return ZeroRuns.unpack(address, length, page, pageSize);
+            }
+            final boolean isWhole = Lz4.DECOMPRESSOR.decompress(scratch, 0, length, scratch, SIZE, pageSize) == pageSize;
+            UnsafeApi.copyMemory(address + SIZE, page, pageSize);
+            return isWhole;
+        } catch (final LZ4Exception | IndexOutOfBoundsException malformed) {
+            return false;
+        } finally {
+            giveBack(scratch);
+        }
+    }
+
+    private static ByteBuffer take() {
+        for (int i = 0; i < BUFFERS; i++) {
+            final ByteBuffer buffer = FREE.get(i);
+            if (buffer != null && FREE.compareAndSet(i, buffer, null)) {
+                return buffer;
+            }
+        }
+        return NativeMemory.allocate(2 * SIZE);
+    }
+
+    private static void giveBack(final ByteBuffer buffer) {
+        for (int i = 0; i < BUFFERS; i++) {
+            if (FREE.get(i) == null && FREE.compareAndSet(i, null, buffer)) {
+                return;
+            }
+        }
+    }
+}

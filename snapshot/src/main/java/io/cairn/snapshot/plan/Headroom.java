@@ -1,0 +1,42 @@
+package io.cairn.snapshot.plan;
+
+/**
+ * The arithmetic of a volume. <i>Headroom</i> is the free space less what the next snapshot and the cleaning after it need, and less a margin for
+ * deletes and for commands that are already admitted. So while it is not far below zero, dead bytes can always be reclaimed. Pure.
+ */
+final class Headroom {
+    private static final int MARGINS_PER_VOLUME = 32;
+    private static final int MARGIN_UNITS_MIN = 2;
+    private static final int MARGIN_UNITS_MAX = 64;
+    private static final int MARGINS_PER_LOW_WATER = 4;
+
+    private Headroom() {
+    }
+
+    static long marginBytes(final PlanLimits limits, final long capacityBytes) {
+        final long minimum = Math.min(MARGIN_UNITS_MIN * limits.unitBytes(), capacityBytes / 8);
+        return Math.max(minimum, Math.min(MARGIN_UNITS_MAX * limits.unitBytes(), capacityBytes / MARGINS_PER_VOLUME));
+    }
+
+    /** Below this headroom the volume is short of space. */
+    static long lowWaterBytes(final long marginBytes) {
+        return MARGINS_PER_LOW_WATER * marginBytes;
+    }
+
+    /** Each new file must be cleaned some day, which takes its size again. A fallback that must stay frees nothing before a cycle has ended. */
+    static long cleaningBytes(final PlanLimits limits, final Measurements now) {
+        final long newestBytes = Math.max(now.writingBytes, now.nextDirtyBytes);
+        return limits.hasFallback() && !limits.mayDropFallback() ? now.liveStoredBytes + newestBytes : Math.max(now.cleaningRoomBytes, newestBytes);
+    }
+
+    /** What must stay free on the volume of the snapshots. */
+    static long neededBytes(final PlanLimits limits, final Measurements now) {
+        return now.unwrittenBytes + now.nextDirtyBytes + Math.max(0, cleaningBytes(limits, now) - now.copyingBytes);
+    }
+
+    /** Whether a compaction can finish. */
+    static boolean canCompact(final PlanLimits limits, final Measurements now) {
+        final long roomBytes = limits.hasFallback() && !limits.mayDropFallback() ? now.liveStoredBytes : now.cleaningRoomBytes;
+        return now.freeBytes - now.unwrittenBytes + now.copyingBytes > roomBytes;
+    }
+}

@@ -1,0 +1,201 @@
+package io.cairn.snapshot.plan;
+
+/**
+ * Decides what the Snapshotter does next, how fast, and why, and how far writers must be held back meanwhile. One pure function from measurements
+ * to a plan; it allocates nothing.
+ *
+ * <p>As a volume fills, the steps are: early snapshots; giving up the fallback; continuous cleaning; slowing writers; and, once nothing is left
+ * to reclaim, refusing commands that may add to the state.
+ */
+public final class Planner {
+    private static final long HORIZON_MIN_NS = 20_000_000L;
+    /** A snapshot begins within these shares of the replay bound, so early that it ends before the third if it is as fast as the last one. */
+    private static final double REPLAY_DUE_MIN = 0.35;
+    private static final double REPLAY_DUE_MAX = 0.7;
+    private static final double REPLAY_AT_END = 0.85;
+    /** Writers are slowed from this share of the replay bound on. */
+    private static final double REPLAY_SLOW = 0.75;
+    /** A snapshot exceeds its rate if the next one's trigger is used up by more than the head start plus this share of its progress. */
+    private static final double COMPLETION_TARGET = 0.7;
+    private static final double HEAD_START = 0.1;
+    /** On a short volume a byte of log is assumed to take at least so many bytes of headroom: itself, its page, and the cleaning of that. */
+    private static final double HEADROOM_PER_LOG_BYTE_MIN = 3;
+    /** Cleaning on a full volume copies at most so many bytes for each that it frees, unless the node is idle. */
+    private static final int COPIED_PER_FREED_MAX = 16;
+    private static final int IDLE_WASTE_UNITS = 4;
+
+    private Planner() {
+    }
+
+    /** Whether an idle store should compact: that must free as much as the state takes. */
+    public static boolean isWorthCompacting(final long wasteBytes, final long liveStoredBytes, final long wasteBytesMin) {
+        return wasteBytes >= Math.max(liveStoredBytes, wasteBytesMin);
+    }
+
+    /** Little log can change many pages of a large state, and a replay would have to read each from the disk. */
+    public static boolean isWorthASnapshot(final long unitBytes, final long logBytes, final long dirtyBytes) {
+        return logBytes >= unitBytes || dirtyBytes >= unitBytes;
+    }
+
+    /** Overwrites every field of the plan. */
+    public static void plan(final PlanLimits limits, final Measurements now, final Plan plan) {
+        final long neededBytes = Headroom.neededBytes(limits, now);
+        long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
+        long headroom = now.freeBytes - neededBytes - margin;
+        final long cleaningRoom = Headroom.cleaningBytes(limits, now) + Math.max(0, headroom) / 2;
+        plan.cleaningBytesMax = Headroom.canCompact(limits, now) ? cleaningRoom : 0;
+        final long logMargin = Headroom.marginBytes(limits, now.logFreeBytes + now.logUsedBytes);
+        if (now.isLogApart && (double)(now.logFreeBytes - logMargin) / logMargin < (double)headroom / margin) {
+            margin = logMargin;
+            headroom = now.logFreeBytes - logMargin;
+        }
+        plan.headroomBytes = now.isLogFull ? Math.min(0, headroom) : headroom;
+        plan.isShortOfSpace = plan.headroomBytes < Headroom.lowWaterBytes(margin);
+
+        chooseAction(limits, now, margin, plan);
+        final boolean isReclaiming = !now.isFailing && (now.isWriting || now.isFreeing || plan.action != Plan.Action.NONE);
+        plan.isFull = now.isFull ? headroom < margin / 4 : headroom < -margin / 2 || headroom <= 0 && !isReclaiming;
+        // The log waits for a snapshot only if that makes room. Otherwise it must be able to take the deletes that will.
+        plan.reservedBytes = now.isLogApart || now.isFailing ? 0 : isReclaiming || headroom > 0 ? neededBytes : now.nextDirtyBytes;
+        limitWriters(limits, now, margin, plan);
+        plan.isUnthrottled = now.isClosing || plan.isShortOfSpace ||
+            now.isWriting && (now.isCacheDirty || now.hasTooManyCopies || plan.slowAfterBytes == 0 || isLate(limits, now));
+    }
+
+    private static void chooseAction(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
+        final long lowWater = Headroom.lowWaterBytes(margin);
+        plan.action = Plan.Action.NONE;
+        plan.reason = Reason.NONE;
+        if (now.isWriting) {
+            return;
+        }
+        if (limits.mayDropFallback() && !now.isFallbackDropped && !now.isFallbackNeeded && plan.headroomBytes < lowWater / 2) {
+            // What the last snapshot has released may be enough.
+            plan.action = now.isFreeing ? Plan.Action.NONE : Plan.Action.DROP_FALLBACK;
+            plan.reason = Reason.SPACE;
+            return;
+        }
+        plan.reason = snapshotReason(limits, now, margin, plan);
+        if (plan.reason != Reason.NONE) {
+            plan.action = Plan.Action.SNAPSHOT;
+            return;
+        }
+        plan.reason = compactionReason(limits, now, margin, plan);
+        if (plan.reason != Reason.NONE) {
+            plan.action = Plan.Action.COMPACT;
+        } else if (now.isFallbackDropped && plan.headroomBytes > 2 * lowWater + 4 * now.liveStoredBytes) {
+            plan.action = Plan.Action.KEEP_FALLBACK;
+        }
+    }
+
+    private static Reason snapshotReason(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
+        if (now.entries <= 0) {
+            return Reason.NONE;
+        }
+        if (now.isDemanded) {
+            return Reason.ON_DEMAND;
+        }
+        if (now.isBackingOff) {
+            return Reason.NONE;
+        }
+        final Reason configured = configuredTrigger(limits, now);
+        if (configured != Reason.NONE) {
+            return configured;
+        }
+        if (now.isLogFull && !now.isFreeing) {
+            return Reason.LOG_FULL;
+        }
+        if (now.isCacheDirty) {
+            return Reason.DIRTY;
+        }
+        if (plan.isShortOfSpace && now.nextDirtyBytes + now.logBytes + now.shrunkBytes >= Math.max(margin / 8, plan.headroomBytes / 2)) {
+            return Reason.SPACE;
+        }
+        final boolean isWorthIt = isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes);
+        // One small entry can delete a whole range or table.
+        if (now.isIdle && (isWorthIt || now.shrunkBytes >= Math.max(limits.unitBytes(), now.liveBytes / 4))) {
+            return Reason.IDLE;
+        }
+        // A snapshot during the replay of a start would compete with it for the disk, and be outdated at its end.
+        if (isWorthIt && !now.isStarting && limits.replayNs() > 0 && now.replayNs >= replayDueShare(now) * limits.replayNs()) {
+            return Reason.REPLAY;
+        }
+        // A member whose snapshots fail does not lead, so it tries again even if no trigger fires.
+        return now.isFailing ? Reason.RETRY : Reason.NONE;
+    }
+
+    private static Reason configuredTrigger(final PlanLimits limits, final Measurements now) {
+        if (limits.entries() > 0 && now.entries >= limits.entries()) {
+            return Reason.ENTRIES;
+        }
+        if (limits.logBytes() > 0 && now.logBytes >= limits.logBytes()) {
+            return Reason.BYTES;
+        }
+        if (limits.ratioPercent() > 0 && now.logBytes >= limits.ratioFloorBytes() && now.logBytes >= now.chainBytes / 100.0 * limits.ratioPercent()) {
+            return Reason.RATIO;
+        }
+        return limits.intervalNs() > 0 && now.ageNs >= limits.intervalNs() ? Reason.TIME : Reason.NONE;
+    }
+
+    private static double replayDueShare(final Measurements now) {
+        final double growthWhileWriting = 1 + (double)now.durationNs / Math.max(1, now.ageNs);
+        return Math.max(REPLAY_DUE_MIN, Math.min(REPLAY_DUE_MAX, REPLAY_AT_END / growthWhileWriting));
+    }
+
+    private static Reason compactionReason(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
+        if (now.isClosing || now.isCompactionBarred || !Headroom.canCompact(limits, now)) {
+            return Reason.NONE;
+        }
+        if (plan.isShortOfSpace) {
+            // The more headroom is left, the more a cycle must free. With a fallback it would take two, so that is given up first.
+            final long shareMin = now.isIdle && now.isFull ? 0 : now.liveStoredBytes / COPIED_PER_FREED_MAX;
+            final long wanted = Math.max(margin / 8, Math.max(shareMin, Math.min(plan.headroomBytes, now.liveStoredBytes / 2)));
+            final boolean hasFallback = limits.hasFallback() && !now.isFallbackDropped;
+            if ((!hasFallback || !limits.mayDropFallback()) && (now.isCompacting || (hasFallback ? now.wasteBytes : now.deadBytes) >= wanted)) {
+                return Reason.SPACE;
+            }
+        }
+        final boolean isWorthIt = now.isCompacting || isWorthCompacting(now.wasteBytes, now.liveStoredBytes, IDLE_WASTE_UNITS * limits.unitBytes());
+        return now.isIdle && isWorthIt ? Reason.IDLE : Reason.NONE;
+    }
+
+    /** Converts what is left of the replay bound and of the headroom into bytes of log, at the cost per byte since the newest snapshot. */
+    private static void limitWriters(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
+        plan.slowReason = Reason.NONE;
+        plan.slowAfterBytes = Long.MAX_VALUE / 4;
+        plan.slowUntilBytes = Long.MAX_VALUE / 4;
+        plan.slowRoomBytesMin = 1;
+        final double leftNs = now.isWriting && now.progress > HEAD_START ? now.writingNs * (1 - now.progress) / now.progress : now.durationNs;
+        plan.horizonNs = HORIZON_MIN_NS + (long)leftNs;
+        if (now.isFailing || now.isStarting || now.isClosing) {
+            return;
+        }
+        // A follower that applied more slowly would only have more to replay.
+        if (now.isLeading && limits.replayNs() > 0 && now.replayNs > 0 && isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
+            final double bytesPerNs = (double)now.logBytes / now.replayNs;
+            final double afterBytes = (REPLAY_SLOW * limits.replayNs() - now.replayNs) * bytesPerNs;
+            limit(plan, Reason.REPLAY, afterBytes, (limits.replayNs() - now.replayNs) * bytesPerNs);
+        }
+        final double costPerByte = Math.max(HEADROOM_PER_LOG_BYTE_MIN, 1 + 2.0 * now.dirtyBytes / Math.max(now.logBytes, limits.unitBytes() / 16.0));
+        // A full volume takes only deletes, which may use the margin.
+        final long lowest = plan.isFull ? -margin : -margin / 4;
+        limit(plan, Reason.SPACE, (plan.headroomBytes - lowest - 2 * margin) / costPerByte, (plan.headroomBytes - lowest) / costPerByte);
+    }
+
+    private static void limit(final Plan plan, final Reason reason, final double afterBytes, final double untilBytes) {
+        if (afterBytes <= 0 && plan.slowAfterBytes == 0 ? untilBytes < plan.slowUntilBytes : afterBytes < plan.slowAfterBytes) {
+            plan.slowReason = reason;
+            plan.slowAfterBytes = (long)Math.max(0, afterBytes);
+            plan.slowUntilBytes = (long)Math.max(0, untilBytes);
+            plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) / 16);
+        }
+    }
+
+    /** Whether the log grows towards the next snapshot faster than this one is written. */
+    private static boolean isLate(final PlanLimits limits, final Measurements now) {
+        final double used = Math.max(
+            limits.replayNs() == 0 ? 0 : now.nextReplayNs / (REPLAY_DUE_MIN * limits.replayNs()),
+            limits.logBytes() == 0 ? 0 : (double)now.nextLogBytes / limits.logBytes());
+        return now.nextLogBytes >= limits.unitBytes() && used > HEAD_START + COMPLETION_TARGET * now.progress;
+    }
+}
