@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
@@ -332,6 +333,18 @@ final class WalRecovery {
             until = at + 1;
         }
         final int length = until - end;
+        final String kept = tryWrite(aside, bytes, end, length) ? "its bytes are kept in " + aside.getFileName() :
+            "its bytes are not kept, because the disk is full";
+        report.undecided(index);
+        final String mark = scan.marks().isLost() ? "the marks cannot be read, so an fsync may have begun to cover this entry" :
+            scan.marks().index() < index ? "the log does not end at an end mark, so an fsync may have covered this entry" :
+            "an fsync had begun to cover entries up to " + scan.marks().index();
+        report.finding(new WalFinding(tail.path(), end, index, mark + " when the power failed, and this one is incomplete: " +
+            scan.intactReason() + "; " + kept));
+    }
+
+    /** The copy is for inspection only, so a full disk must not prevent the start. @return false if there is no room for it. */
+    private boolean tryWrite(final Path aside, final FileBytes bytes, final int from, final int length) {
         if (storageIo.exists(aside)) {
             storageIo.delete(aside);
         }
@@ -339,18 +352,19 @@ final class WalRecovery {
             int done = 0;
             do {
                 final int count = Math.min(FileBytes.PIECE_LENGTH, length - done);
-                file.write(done, new UnsafeBuffer(bytes.at(end + done, count), count), 0, count);
+                file.write(done, new UnsafeBuffer(bytes.at(from + done, count), count), 0, count);
                 done += count;
             } while (done < length);
             file.force();
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.NO_SPACE) {
+                throw failure;
+            }
+            directory.delete(aside.getFileName().toString());
+            return false;
         }
         directory.force();
-        report.undecided(index);
-        final String mark = scan.marks().isLost() ? "the marks cannot be read, so an fsync may have begun to cover this entry" :
-            scan.marks().index() < index ? "the log does not end at an end mark, so an fsync may have covered this entry" :
-            "an fsync had begun to cover entries up to " + scan.marks().index();
-        report.finding(new WalFinding(tail.path(), end, index, mark + " when the power failed, and this one is incomplete: " +
-            scan.intactReason() + "; its bytes are kept in " + aside.getFileName()));
+        return true;
     }
 
     private static WalException corrupt(final Path path, final long offset, final long index, final String why) {
