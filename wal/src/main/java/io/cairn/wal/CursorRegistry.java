@@ -62,6 +62,16 @@ final class CursorRegistry {
         return false;
     }
 
+    long firstUnreadIndex() {
+        long index = Long.MAX_VALUE;
+        for (final LogCursor cursor : cursors) {
+            if (cursor.pinned() != null) {
+                index = Math.min(index, cursor.standsAt() + 1);
+            }
+        }
+        return index;
+    }
+
     /** Brings into memory what cursors will read next. The allocator's thread. @return amount of work done. */
     int touchAhead() {
         int work = 0;

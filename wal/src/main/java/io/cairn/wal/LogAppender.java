@@ -53,6 +53,9 @@ final class LogAppender {
     private int chain;
     private long knownDurable;
     private volatile Segment touchSegment;
+    /** Set before an early roll, cleared by the Syncer. */
+    private volatile boolean isSealDue;
+    private volatile boolean hasRolledEarly;
 
     LogAppender(final WalContext context, final SegmentAllocator allocator, final LogPositions positions, final LogHealth health) {
         this.health = health;
@@ -246,6 +249,38 @@ final class LogAppender {
         tail.next(next);
         tail(next, SegmentDescriptor.RECORDS_OFFSET);
         return 0;
+    }
+
+    /** Goes on in the next segment although no entry needs it, if the allocator asks for that. */
+    boolean rollEarly() {
+        if (allocator.oversizedTail() != tail || isSealDue || health.isFailed() || offset == SegmentDescriptor.RECORDS_OFFSET ||
+            nextIndex - 1 != publishedIndex()) {
+            return false;
+        }
+        isSealDue = true;
+        final boolean hasRolled = roll() == 0;
+        if (hasRolled) {
+            hasRolledEarly = true;
+        } else {
+            isSealDue = false;
+        }
+        return hasRolled;
+    }
+
+    /** From before an early roll until {@link #onSealed}. Any thread. */
+    boolean isSealDue() {
+        return isSealDue;
+    }
+
+    /** From after an early roll until {@link #onSealed}. Any thread. */
+    boolean hasRolledEarly() {
+        return hasRolledEarly;
+    }
+
+    /** Syncer. */
+    void onSealed() {
+        hasRolledEarly = false;
+        isSealDue = false;
     }
 
     private WalException closedForWriting() {

@@ -618,6 +618,19 @@ public final class LogCursor implements AutoCloseable {
         unpin();
     }
 
+    /**
+     * Calls {@link #release} if the current entry is the last of a released segment, which a reader at the end of an idle log would keep on the disk.
+     *
+     * @return true if it did.
+     */
+    public boolean releaseIfDone() {
+        final boolean isDone = segment != null && segment.isRetired() && nextIndex > segment.lastIndex();
+        if (isDone) {
+            unpin();
+        }
+        return isDone;
+    }
+
     private void unpin() {
         pinned = null;
         segment = null;

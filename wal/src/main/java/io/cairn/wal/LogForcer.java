@@ -93,14 +93,23 @@ final class LogForcer {
      * @return how many entries became durable.
      */
     int force(final boolean onlyFull) {
+        return force(onlyFull, false);
+    }
+
+    /** Seals every segment that has ended and names the one after them, even if no entry is in it. The steps are those of any roll. */
+    void sealEnded() {
+        force(true, true);
+    }
+
+    private int force(final boolean onlyFull, final boolean includesEmpty) {
         checkUsable();
         final long target = LogPositions.index(positions.appended());
         final long before = index;
-        if (target == before) {
+        if (target == before && !includesEmpty) {
             return 0;
         }
         try {
-            while (index < target) {
+            while (index < target || includesEmpty && segment.next() != null && segment.lastIndex() <= target) {
                 // In this order. (1) The Sequencer, about to roll, says which index is the last. (2) This thread sees that, and that all of it is
                 // published. (3) The Sequencer links the next segment. To seal and go on between (2) and (3) would lead to no segment at all.
                 final Segment next = segment.next();
@@ -133,6 +142,9 @@ final class LogForcer {
                     forceRecords(segment, offset);
                 }
                 positions.durable(LogPositions.position(generation, index));
+            }
+            if (includesEmpty) {
+                activate(segment);
             }
         } catch (final StorageException failure) {
             health.fail();

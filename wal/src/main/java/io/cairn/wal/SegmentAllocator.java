@@ -4,6 +4,7 @@ import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 
@@ -64,10 +65,16 @@ public final class SegmentAllocator implements Agent {
     private boolean diskFull;
     private int fullCycles;
     private int pinnedCycles;
+    private int waitingCycles;
     private boolean closed;
     private volatile long reservedBytes;
     private volatile boolean isSparingMemory;
     private volatile boolean isTrimming;
+    private volatile boolean isShrinking;
+    private volatile int shrinksRequested;
+    private volatile int shrinksSeen;
+    /** The last segment while it is to be ended early, otherwise null. */
+    private volatile Segment oversizedTail;
     private volatile boolean isTrimmed;
     private volatile boolean exhausted;
 
@@ -123,7 +130,10 @@ public final class SegmentAllocator implements Agent {
         work += takeBackOversized();
         work += preTouch.doWork();
         work += removal.doWork(System.nanoTime(), budget);
-        isTrimmed = isTrimming && retired.isEmpty() && pool.isEmpty() && !sizing.isOversized(readyLengthMax) && !removal.isFreeing();
+        oversizedTail = findOversizedTail();
+        waitingCycles = isShrinking && !waiting.isEmpty() ? Math.min(FULL_CYCLES, waitingCycles + 1) : 0;
+        isTrimmed = isGivingBack() && oversizedTail == null && !appender.isSealDue() && retired.isEmpty() && pool.isEmpty() &&
+            !sizing.isOversized(readyLengthMax) && !removal.isFreeing() && !isWaitingForReaders();
         final boolean isNothingLeft = diskFull && ready.isEmpty() && pool.isEmpty() && retired.isEmpty();
         pinnedCycles = isNothingLeft && !waiting.isEmpty() ? pinnedCycles + 1 : 0;
         exhausted = isNothingLeft && (waiting.isEmpty() || pinnedCycles >= FULL_CYCLES);
@@ -132,10 +142,42 @@ public final class SegmentAllocator implements Agent {
 
     private void observe() {
         nowMs = context.epochClockMs().getAsLong();
-        sizing.update(nowMs, appender == null ? 0 : appender.publishedBytes(), reservedBytes, isTrimming);
+        sizing.update(nowMs, appender == null ? 0 : appender.publishedBytes(), reservedBytes, isGivingBack());
+        final int requested = shrinksRequested;
+        if (requested != shrinksSeen) {
+            sizing.forgetLoad();
+            measure();
+            isTrimmed = false;
+            shrinksSeen = requested;
+        }
         if (!diskFull && Math.abs(nowMs - measuredMs) >= MEASURE_MS) {
             measure();
         }
+    }
+
+    private boolean isGivingBack() {
+        return isTrimming || isShrinking;
+    }
+
+    private boolean isWaitingForReaders() {
+        return waitingCycles > 0 && waitingCycles < FULL_CYCLES;
+    }
+
+    /**
+     * The unused part of a segment that ends early is lost until the segment is released, so the volume must have as much room. An empty one stays:
+     * its successor would have the same base.
+     */
+    private Segment findOversizedTail() {
+        final Segment tail = appender.touchSegment();
+        final Segment next = ready.peek();
+        final boolean isDue = isGivingBack() && sizing.exceedsLoad(tail.length()) && next != null && !sizing.isOversized(next.length()) &&
+            tail.publishedEnd() > SegmentDescriptor.RECORDS_OFFSET && sizing.roomBytes() >= tail.limit() - tail.publishedEnd();
+        return isDue ? tail : null;
+    }
+
+    /** Any thread. */
+    Segment oversizedTail() {
+        return oversizedTail;
     }
 
     private void measure() {
@@ -152,7 +194,7 @@ public final class SegmentAllocator implements Agent {
         final long index = appender.publishedIndex();
         final boolean isLoaded = preTouch.isEnabled() && index - parkedAtIndex > 1;
         parkedAtIndex = index;
-        if (isLoaded || diskFull || ready.size() < context.segmentsAhead() || removal.isFreeing()) {
+        if (isLoaded || diskFull || ready.size() < context.segmentsAhead() || removal.isFreeing() || isShrinking && !isTrimmed) {
             return PARK_BUSY_NS;
         }
         if (!alarm.set(preTouch.isEnabled() ? index + WAKING_ENTRIES : LogPositions.INDEX_MASK)) {
@@ -184,6 +226,24 @@ public final class SegmentAllocator implements Agent {
         }
     }
 
+    /** The last value given to {@link #trim}. Any thread. */
+    public boolean isTrimming() {
+        return isTrimming;
+    }
+
+    /**
+     * As {@link #trim}, and the load so far is forgotten, so that the log shrinks at once. One thread at a time.
+     *
+     * @param value true for the time of a compaction.
+     */
+    public void shrink(final boolean value) {
+        if (value != isShrinking) {
+            isShrinking = value;
+            shrinksRequested += value ? 1 : 0;
+            alarm.ring();
+        }
+    }
+
     /**
      * Where memory is short, the system writes the zeros of a prepared segment to the disk, evicts them and has to read them again. A log whose
      * commits wait for no fsync then takes new files, which read as zeros without that. It still recycles when the disk is full. Any thread.
@@ -195,23 +255,23 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Whether {@link #trim} has taken effect. Any thread.
+     * Whether {@link #trim} or {@link #shrink} has taken effect. Any thread.
      *
-     * @return true once no released segment is kept, except those that a cursor still reads.
+     * @return true once no released segment is kept, except those that a cursor still reads, and an oversized last segment is sealed.
      */
     public boolean isTrimmed() {
-        return isTrimmed;
+        return shrinksSeen == shrinksRequested && retired.isEmpty() && isTrimmed;
     }
 
     private boolean hasSpaceToFree() {
-        return isTrimming || !retired.isEmpty() || removal.isFreeing();
+        return isGivingBack() || !retired.isEmpty() || removal.isFreeing();
     }
 
     /** Deletes a spare file that is not going to be recycled. */
     private int trimOne() {
         for (int i = pool.size(); i > 0; i--) {
             final SpareFile file = pool.poll();
-            if (isTrimming || !isWorthKeeping(file.length())) {
+            if (isGivingBack() || !isWorthKeeping(file.length())) {
                 delete(file);
                 return 1;
             }
@@ -314,9 +374,13 @@ public final class SegmentAllocator implements Agent {
         return clusterId;
     }
 
-    /** Replaces a lost segment, which may have had any length; null where the disk has no room. Syncer, while the Sequencer goes on. */
+    /** Replaces a lost segment, as long as the room allows; null where the disk has no room. Syncer, while the Sequencer goes on. */
     synchronized Segment prepareApart() {
-        return closed || health.isFailed() ? null : factory.create(context.segmentBytes(), true);
+        if (closed || health.isFailed()) {
+            return null;
+        }
+        measure();
+        return create(sizing.lengthForRoom(), true, true);
     }
 
     /** The next prepared segment, null if there is none. Sequencer, or the Syncer while the Sequencer rests. */
@@ -346,8 +410,12 @@ public final class SegmentAllocator implements Agent {
 
     private int collect() {
         int work = 0;
+        if (!retired.isEmpty()) {
+            isTrimmed = false;
+        }
         for (Segment segment = retired.poll(); segment != null; segment = retired.poll()) {
             eviction.onRetired(segment);
+            waitingCycles = 0;
             waiting.add(segment);
         }
         for (int i = waiting.size(); i > 0; i--) {

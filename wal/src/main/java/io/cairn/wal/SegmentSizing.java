@@ -136,7 +136,7 @@ final class SegmentSizing {
         return (int)Math.min(length, lengthMax);
     }
 
-    private int lengthForRoom() {
+    int lengthForRoom() {
         final long bytes = roomBytes() / ROOM_SHARE;
         if (bytes >= lengthMax) {
             return lengthMax;

@@ -458,6 +458,28 @@ public final class WriteAheadLog implements AutoCloseable {
         return forcer.force(true);
     }
 
+    /** Ends the last segment early if the allocator asks for that, and then returns true: {@link #sealShortened} is due. Counts as an append. */
+    public boolean rollIfOversized() {
+        return appender.rollEarly();
+    }
+
+    /** Seals the segment that {@link #rollIfOversized} has ended, if any, and repeats the last release. Returns the work done. Syncer. */
+    public int sealShortened(final long releasedBelowIndex) {
+        if (!appender.hasRolledEarly()) {
+            return 0;
+        }
+        forcer.sealEnded();
+        releasePrefix(releasedBelowIndex);
+        appender.onSealed();
+        allocator.alarm().ring();
+        return 1;
+    }
+
+    /** The lowest index after the current entry of any cursor; the largest long if none holds a segment. Any thread. */
+    public long firstUnreadIndex() {
+        return cursors.firstUnreadIndex();
+    }
+
     /**
      * Removes the entries from an index on, durably: once this returns they never come back. Syncer; the Sequencer appends nothing meanwhile, and no
      * cursor stands at or above the index.
@@ -666,6 +688,7 @@ public final class WriteAheadLog implements AutoCloseable {
         if (!health.isFailed()) {
             appender.publish();
             forcer.force(false);
+            sealShortened(0);
             metadata.closed(lastIndex());
         }
     }

@@ -24,6 +24,7 @@ final class SegmentSizingTest {
     private final LogFixture fixture = new LogFixture(DIR, disk);
     private WriteAheadLog log;
     private long nowMs;
+    private int recordBytesMax = 2000;
 
     @AfterEach
     void verifyAndClose() {
@@ -35,8 +36,8 @@ final class SegmentSizingTest {
     }
 
     private void open(final boolean isUnforced) {
-        log = new WriteAheadLog(fixture.context().segmentBytes(MAX).recordBytesMax(2000).sizingByLoad(true).segmentsAhead(2).recycledMax(8)
-            .preparingGently(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
+        log = new WriteAheadLog(fixture.context().segmentBytes(MAX).recordBytesMax(recordBytesMax).sizingByLoad(true).segmentsAhead(2)
+            .recycledMax(8).preparingGently(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
         fixture.log = log;
         settle();
     }
@@ -117,6 +118,40 @@ final class SegmentSizingTest {
         assertEquals(2, log.allocator().readyCount());
         assertEquals(MIN, longest("spare"));
         assertEquals(MAX, longest("0"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldShrinkToEmptySegmentsAndThenTakeLongerRecords(final boolean isUnforced) {
+        open(isUnforced);
+        assertTrue(write(300, 0));
+        try (LogCursor reader = log.newCursor()) {
+            assertTrue(reader.seek(300) && reader.next());
+            log.force();
+            log.allocator().shrink(true);
+            settle();
+            assertFalse(log.allocator().isTrimmed());
+            assertTrue(log.rollIfOversized());
+            assertEquals(1, log.sealShortened(log.firstUnreadIndex()));
+            settle();
+            assertFalse(log.allocator().isTrimmed(), "waits for the reader");
+            assertTrue(reader.releaseIfDone());
+            settle();
+        }
+        assertTrue(log.allocator().isTrimmed());
+        assertEquals(301, log.firstIndex());
+        assertEquals(MIN, longest(""));
+
+        log.close();
+        recordBytesMax = 8_000;
+        open(isUnforced);
+        assertEquals(301, fixture.append(RecordDescriptor.COMMAND, 301, 1, recordBytesMax));
+        log.close();
+        open(isUnforced);
+        try (LogCursor reader = log.newCursor()) {
+            assertTrue(reader.seek(301) && reader.next());
+            fixture.check(reader, 301, 1, recordBytesMax);
+        }
     }
 
     @Test

@@ -140,6 +140,24 @@ final class DiskSpaceTest {
     }
 
     @Test
+    void shouldStartSmallAndShrinkTheLogInACompaction() throws Exception {
+        final EngineContext defaults = new EngineContext().dataDirectory(dir.resolve("data")).set("durability", "os");
+        final long digest;
+        try (StorageEngine engine = StorageEngine.launch(defaults)) {
+            write(engine, 1, 1);
+            assertTrue(bytes(dir.resolve("data")) <= 16 * MIB);
+            write(engine, 60, 1);
+            engine.compact().get(1, TimeUnit.MINUTES);
+            assertTrue(engine.storage().log().diskBytes() < 7 * MIB, () -> engine.storage().log().diskBytes() + " bytes");
+            digest = engine.digest(false).value();
+            engine.backup(dir.resolve("backup")).get(1, TimeUnit.MINUTES);
+        }
+        try (StorageEngine engine = StorageEngine.launch(context())) {
+            assertEquals(digest, engine.digest(false).value());
+        }
+    }
+
+    @Test
     void shouldFailACompactionThatTheCloseCutsShort() {
         final StorageEngine engine = StorageEngine.launch(context().set("snapshot.rate", "64k"));
         final CompletableFuture<CompactionStatus> compaction;

@@ -306,8 +306,16 @@ final class MemberDamageTest {
                 assertTrue(then.get(middle + 1).toFile().delete());
             });
             shouldRepair("header of the last segment", isKilled, null, () -> flip(last(), 40));
-            shouldRepair("marks of the last segment", isKilled, null, this::flipMarks);
-            shouldRepair("the last segment is lost", isKilled, null, () -> assertTrue(last().toFile().delete()));
+            final Path[] marked = new Path[1];
+            shouldRepair("marks of the last segment", isKilled, null, () -> {
+                marked[0] = last();
+                flipMarks();
+            });
+            shouldRepair("the last segment is lost", isKilled, null, () -> {
+                assertTrue(last().toFile().delete());
+                // The log may have rolled since, and nothing rewrites the marks of a sealed segment.
+                assertTrue(!marked[0].toFile().exists() || marked[0].toFile().delete());
+            });
             shouldRepair("the last segment is of zero bytes", isKilled, null, () -> resize(last(), 0));
             shouldRepair("the room behind the last record", isKilled, null, () -> flip(last(), size(last()) - headerPage - 8));
             shouldRepair("the spare segment", isKilled, null, () ->

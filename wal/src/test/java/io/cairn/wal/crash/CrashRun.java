@@ -9,6 +9,7 @@ import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
+import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.SplittableRandom;
@@ -16,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Runs a log on a simulated disk and, before every changing operation of the disk and after every call of the log, looks at what a crash at that
@@ -33,6 +35,7 @@ final class CrashRun {
 
     static final AtomicLong STATES = new AtomicLong();
     static final int SEEDS = Integer.getInteger("cairn.crash.seeds", 2);
+    private static final int SHRINK_CYCLES = 300;
     private static final int APPEND_ATTEMPTS = 100;
 
     private final String name;
@@ -62,6 +65,11 @@ final class CrashRun {
 
     CrashRun asMember() {
         checker.asMember();
+        return this;
+    }
+
+    CrashRun sizingByLoad() {
+        checker.sizeByLoad();
         return this;
     }
 
@@ -98,6 +106,14 @@ final class CrashRun {
         for (int i = 0; i < count; i++) {
             appendOne(random.nextInt(lengthMax + 1));
         }
+        return this;
+    }
+
+    /** Goes on until the last segment is longer than the shortest. */
+    CrashRun appendUntilLong() {
+        do {
+            appendOne(LogChecker.PAYLOAD_MAX).allocate();
+        } while (log.sizeBytes() - log.sizeBytesBefore(log.lastIndex()) == SegmentDescriptor.SEGMENT_BYTES_MIN);
         return this;
     }
 
@@ -156,6 +172,25 @@ final class CrashRun {
     CrashRun allocate() {
         log.allocator().doWork();
         look();
+        return this;
+    }
+
+    /** Shortens the spares by truncation, as on a short volume, and ends the last segment, which must be a long one. Seals it if asked. */
+    CrashRun shrink(final boolean seals) {
+        log.allocator().shrink(true);
+        log.allocator().leaveFree(Long.MAX_VALUE);
+        allocate().allocate();
+        log.allocator().leaveFree(0);
+        for (int i = 0; i < SHRINK_CYCLES && !log.rollIfOversized(); i++) {
+            log.allocator().doWork();
+            assertTrue(injecting || i < SHRINK_CYCLES - 1, "the last segment was not ended");
+        }
+        look();
+        if (seals && log.sealShortened(0) > 0) {
+            model.forced();
+            look();
+        }
+        log.allocator().shrink(false);
         return this;
     }
 

@@ -28,6 +28,7 @@ final class LogChecker {
     private final boolean inline;
     private SplittableRandom settings;
     private boolean member;
+    private boolean isSizedByLoad;
 
     LogChecker(final ForceMethod method, final int segmentBytes, final boolean inline) {
         this.method = method;
@@ -39,6 +40,10 @@ final class LogChecker {
     LogChecker asMember() {
         member = true;
         return this;
+    }
+
+    void sizeByLoad() {
+        isSizedByLoad = true;
     }
 
     /** From now on every opening draws its settings: a log may be opened with other ones than it was written with. */
@@ -55,6 +60,7 @@ final class LogChecker {
             .dir(DIR)
             .storageIo(disk)
             .segmentBytes(segmentBytes + draw(2, 0) * 16 * 1024)
+            .sizingByLoad(isSizedByLoad)
             .recordBytesMax(PAYLOAD_MAX)
             .forceMethod(ForceMethod.values()[draw(3, method.ordinal())])
             .clusterId(CLUSTER_ID)

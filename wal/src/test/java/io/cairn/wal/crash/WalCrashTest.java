@@ -10,6 +10,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 import java.util.stream.Stream;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 /**
  * Every operation of the log, crashed at every operation of the disk: nothing forced is lost, nothing torn is read, what was truncated stays away,
  * promises do not regress, and the node always starts.
@@ -112,6 +114,17 @@ final class WalCrashTest {
     @Tag("full")
     void shouldHoldThroughAnySequenceWhenSettingsChangeBetweenOpenings(final ForceMethod method, final boolean inline, final long seed) {
         new CrashRun("anything else", seed, method, SEGMENT_BYTES, inline).drawingSettings().open().anythingElse(16).close();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MSYNC_RANGE", "PWRITE_FDATASYNC"})
+    @Tag("full")
+    void shouldKeepForcedEntriesWhenPowerFailsWhileSegmentsGrowAndShrink(final ForceMethod method) {
+        final CrashRun run = new CrashRun("shrink", 8, method, 2 * SEGMENT_BYTES, true).sizingByLoad().open().appendUntilLong();
+        run.shrink(true).releasePrefix(run.model().lastIndex() + 1).allocate();
+        assertEquals(run.log().lastIndex() + 1, run.log().firstIndex());
+        run.crash(CrashRun.Kind.POWER_LOSS).appendUntilLong().shrink(false).truncateSuffix(run.model().lastIndex());
+        run.append(2, 100).force().closeAndOpen().close();
     }
 
     static Stream<Arguments> anything() {

@@ -7,6 +7,7 @@ import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -192,6 +194,23 @@ final class WalFaultTest {
     /**
      * Once for a device that errs, at every call, once for one that is full, at every call that needs room.
      */
+    @Test
+    @Tag("full")
+    void shouldFailLoudlyAndLoseNothingWhenShrinkingFails() {
+        final Supplier<CrashRun> runs = () -> new CrashRun("shrink", 11, ForceMethod.FDATASYNC, 2 * SEGMENT_BYTES, true)
+            .sizingByLoad().quietly().open().appendUntilLong();
+        final Consumer<CrashRun> script = run -> run.shrink(true).append(1, 100).force();
+        final CrashRun dry = runs.get();
+        final SingleFault none = new SingleFault(-1, StorageException.Kind.IO);
+        dry.disk().faults(none);
+        script.accept(dry);
+        final int calls = none.calls.size();
+        dry.close();
+        for (int call = 0; call < calls; call++) {
+            oneFault(runs.get(), "shrink", script, new SingleFault(call, StorageException.Kind.IO));
+        }
+    }
+
     private static void eachFault(final String name, final ForceMethod method, final Consumer<CrashRun> script) {
         final CrashRun dry = run(name, method);
         final SingleFault none = new SingleFault(-1, StorageException.Kind.IO);

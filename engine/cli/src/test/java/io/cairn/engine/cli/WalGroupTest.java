@@ -47,7 +47,7 @@ class WalGroupTest {
     @Test
     void shouldDumpSegmentsAndRecords() throws IOException {
         final String dump = CliRun.success("wal", "dump", dataDir.toString()).out;
-        assertTrue(dump.startsWith(segment().getFileName() + " ACTIVE id=1 base=1 last=2 entries=2 bytes=8388608 "), dump);
+        assertTrue(dump.startsWith(segment().getFileName() + " ACTIVE id=1 base=1 last=2 entries=2 bytes=2097152 "), dump);
         assertTrue(dump.contains(" index=1 term=1 type=NO_OP "), dump);
         assertTrue(dump.contains(" index=2 term=1 type=COMMAND "), dump);
         assertFalse(dump.contains("BAD"), dump);

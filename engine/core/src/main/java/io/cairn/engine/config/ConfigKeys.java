@@ -73,15 +73,16 @@ public final class ConfigKeys {
         .doc("Directory of the write-ahead log; empty means wal under the data directory.")
         .cost("A separate device keeps snapshot I/O from slowing down the log's fsyncs."));
 
-    /** Length of a segment, bytes. */
+    /** Length of the longest segment, bytes. */
     public static final ConfigKey WAL_SEGMENT_SIZE = register(ConfigKey.size("wal.segment.size", "64m").between("64k", "1g").powerOfTwo()
-        .doc("Size of a log segment. Segments are zero-filled in advance and recycled.")
-        .cost("Larger segments take more disk and a longer scan of the tail at start; smaller ones roll more often."));
+        .doc("Maximum size of a log segment. Segments are smaller while little is written or the volume is short of space, down to what one "
+            + "record of wal.record.max needs.")
+        .cost("Larger segments take more disk under load and a longer scan of the tail at start; smaller ones roll more often."));
 
     /** Number of segments kept ready ahead of the appender. */
     public static final ConfigKey WAL_SEGMENTS_AHEAD = register(ConfigKey.integer("wal.segments.ahead", "2").between("1", "64")
         .doc("Number of log segments to preallocate.")
-        .cost("Each takes wal.segment.size of disk; too few, and a long burst waits for one to be written."));
+        .cost("Each takes up to wal.segment.size of disk; too few, and a long burst waits for one to be written."));
 
     /** How a group is forced: a {@link ForceChoice}. */
     public static final ConfigKey WAL_FORCE_METHOD = register(ConfigKey.choice("wal.force.method", ForceChoice.class, ForceChoice.AUTO)
@@ -190,7 +191,8 @@ public final class ConfigKeys {
 
     /** Entries kept in the log behind the snapshot that would release them. */
     public static final ConfigKey LOG_TRAILING_ENTRIES = register(ConfigKey.integer("log.trailing.entries", "100000").between("0", "1000000000000")
-        .doc("Entries kept before the log's compaction point, for slow followers and subscribers.")
+        .doc("Entries kept before the log's compaction point, for slow followers and subscribers. Unless you set a log.trailing key, a "
+            + "compaction, an idle node and a short volume keep only those that a follower or an open subscriber still needs.")
         .cost("Takes disk."));
 
     /** Most bytes of log kept for {@link #LOG_TRAILING_ENTRIES}. */

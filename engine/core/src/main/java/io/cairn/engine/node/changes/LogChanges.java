@@ -71,6 +71,7 @@ public final class LogChanges implements Changes {
         if (nextIndex <= last && nextIndex < cursor.discardedBelow()) {
             return COMPACTED;
         }
+        cursor.releaseIfDone();
         int count = 0;
         while (count < limit && nextIndex <= last && !isClosed) {
             if (!isPositioned && !cursor.seek(nextIndex)) {

@@ -4,6 +4,8 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.wal.WriteAheadLog;
 
+import java.util.stream.Stream;
+
 /** How much of the log that snapshots cover is kept for slow followers and subscribers. The log itself applies {@code log.trailing.bytes}. */
 public final class LogRetention {
     private LogRetention() {
@@ -24,6 +26,12 @@ public final class LogRetention {
         final long byEntries = Math.max(0, coveredIndex - configuration.integer(ConfigKeys.LOG_TRAILING_ENTRIES));
         final long bytesMax = configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES_MAX);
         return bytesMax == 0 ? byEntries : Math.max(byEntries, Math.min(coveredIndex, log.firstIndexKeeping(newestIndex, bytesMax)));
+    }
+
+    /** Whether the user has chosen the trailing log, which is then kept even where disk is to be given back. A profile does not count. */
+    public static boolean isExplicit(final EffectiveConfiguration configuration) {
+        return Stream.of(ConfigKeys.LOG_TRAILING_ENTRIES, ConfigKeys.LOG_TRAILING_BYTES_MAX, ConfigKeys.LOG_TRAILING_BYTES)
+            .anyMatch(key -> configuration.setting(key).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0);
     }
 
     /** The size of the segments before {@link #releasableIndex}, less those that the log keeps by itself. */

@@ -156,6 +156,7 @@ public final class NodeStorage implements AutoCloseable {
             .newClusterId(settings.newClusterId())
             .singleMember(!settings.member())
             .segmentBytes((int)configuration.sizeBytes(ConfigKeys.WAL_SEGMENT_SIZE))
+            .sizingByLoad(true)
             .recordBytesMax((int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX))
             .trailingBytes(configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES))
             .segmentsAhead((int)configuration.integer(ConfigKeys.WAL_SEGMENTS_AHEAD))

@@ -243,6 +243,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             }
             throttle.endBatch(appliedBytes);
         } else if (!views.hasBufferedPuts() || !throttle.hasMissedLately()) {
+            cursor.releaseIfDone();
             work += (int)Outlined.call(TIDY, this, 0);
         }
         if (applied < answered) {

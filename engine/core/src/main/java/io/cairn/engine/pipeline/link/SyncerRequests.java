@@ -45,6 +45,7 @@ public final class SyncerRequests {
     private final Position releaseBelow = new Position(0);
     private final Position releasedBelow = new Position(0);
     private final Position relieveBelow = new Position(0);
+    private final Position followersNeedFrom = new Position(Long.MAX_VALUE);
     private final Wakeup wakeup;
     private final RequestSlot<?, ?>[] slots;
     private byte[] founding;
@@ -153,6 +154,16 @@ public final class SyncerRequests {
     /** Syncer. */
     public long releaseBelow() {
         return releaseBelow.get();
+    }
+
+    /** Sequencer: the first entry that a follower of this member lacks; the largest long unless it leads others. */
+    public void followersNeedFrom(final long index) {
+        followersNeedFrom.set(index);
+    }
+
+    /** Any thread. */
+    public long followersNeedFrom() {
+        return followersNeedFrom.get();
     }
 
     /** Syncer: the request for this index is done. */

@@ -31,6 +31,7 @@ import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.raft.Role;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
@@ -299,6 +300,12 @@ public final class SequencerAgent implements Agent {
         if (replicator != null) {
             transferMailbox.exchange(core, selfId);
             health.onTime(lastLookNs);
+            syncerRequests.followersNeedFrom(followersNeedFrom());
+        }
+        // Not while the Syncer may be truncating the log.
+        if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
+            syncerRequests.wakeup().signal();
+            work++;
         }
         if (rebuild.state() == RebuildHandover.SWAPPED) {
             requests.useCurrentMachine();
@@ -322,6 +329,14 @@ public final class SequencerAgent implements Agent {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
         return work + rules.appendDue(lastLookNs) + (divergence == null ? 0 : divergence.onTime(lastLookNs));
+    }
+
+    private long followersNeedFrom() {
+        long index = Long.MAX_VALUE;
+        for (long rest = core.role() == Role.LEADER ? core.membership().members() & ~(1L << selfId) : 0; rest != 0; rest &= rest - 1) {
+            index = Math.min(index, core.peer(Long.numberOfTrailingZeros(rest)).match() + 1);
+        }
+        return index;
     }
 
     private void publishPeers() {

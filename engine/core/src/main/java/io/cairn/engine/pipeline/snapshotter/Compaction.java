@@ -67,7 +67,7 @@ final class Compaction {
     /** While no snapshot is written or received. */
     int doWork(final long appliedIndex) {
         if (!isRunning()) {
-            return requests.isEmpty() ? 0 : begin(appliedIndex);
+            return requests.isEmpty() || !release.beginCompaction() ? 0 : begin(appliedIndex);
         }
         if (store.errorCount() != errorsBefore) {
             fail(new SnapshotException("the compaction failed, and no data was lost: " + store.lastError()));
@@ -89,6 +89,7 @@ final class Compaction {
         final long writtenBytes = store.upkeep().writtenBytes() - writtenBytesBefore;
         status = new CompactionStatus(writtenBytes, writtenBytes, diskBytesBefore, diskBytes());
         store.upkeep().compact(0);
+        release.endCompaction();
         waiting.forEach(future -> future.complete(status));
         waiting.clear();
         return 1;
@@ -124,6 +125,7 @@ final class Compaction {
     void fail(final SnapshotException cause) {
         if (isRunning()) {
             store.upkeep().compact(0);
+            release.endCompaction();
             waiting.forEach(future -> future.completeExceptionally(cause));
             waiting.clear();
         }

@@ -10,11 +10,16 @@ import java.util.function.LongSupplier;
 
 /** Tells the Syncer how much of the log the snapshots cover, whenever a snapshot, a merge or the end of a transfer changes that. Snapshotter. */
 final class LogRelease {
+    /** An idle store, or one on a short volume, gives up its trailing log only for this much disk. */
+    private static final long TRIMMED_BYTES_MIN = 16 << 20;
+
     private final EffectiveConfiguration configuration;
     private final WriteAheadLog log;
     private final SnapshotStore store;
     private final SyncerRequests syncer;
     private final LongSupplier neededFrom;
+    private final boolean isTrailingExplicit;
+    private boolean isCompacting;
     private long coveredIndex;
     private long newestIndex;
     private long releasableIndex;
@@ -31,6 +36,23 @@ final class LogRelease {
         this.store = store;
         this.syncer = syncer;
         this.neededFrom = neededFrom;
+        isTrailingExplicit = LogRetention.isExplicit(configuration);
+    }
+
+    /**
+     * Has the log end an oversized last segment, so that the compaction's snapshot covers all of it, and gives up the default trailing log.
+     *
+     * @return true once the snapshot may be taken; call again until then.
+     */
+    boolean beginCompaction() {
+        isCompacting = true;
+        log.allocator().shrink(true);
+        return log.allocator().isTrimmed();
+    }
+
+    void endCompaction() {
+        isCompacting = false;
+        log.allocator().shrink(false);
     }
 
     /** Cheap where nothing has changed. Not while a received snapshot is ahead of the log. */
@@ -49,12 +71,22 @@ final class LogRelease {
             coveredIndex = store.releasableIndex();
             releasableIndex = LogRetention.releasableIndex(configuration, log, coveredIndex, newestIndex);
         }
-        if (releasableIndex > syncer.releaseBelow()) {
-            final long index = Math.min(releasableIndex, neededFrom.getAsLong());
+        final long wantedIndex = Math.max(releasableIndex, indexWithoutTrailing());
+        if (wantedIndex > syncer.releaseBelow()) {
+            final long index = Math.min(wantedIndex, neededFrom.getAsLong());
             if (index > syncer.releaseBelow()) {
                 syncer.requestRelease(index);
             }
         }
+    }
+
+    /** @return the first entry that recovery, a follower or an open cursor needs; 0 if the trailing log stays. */
+    private long indexWithoutTrailing() {
+        if (isTrailingExplicit || coveredIndex == 0 || !isCompacting && !log.allocator().isTrimming()) {
+            return 0;
+        }
+        final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));
+        return isCompacting || log.sizeBytesBefore(index) >= TRIMMED_BYTES_MIN ? index : 0;
     }
 
     /** Whether the Syncer has done all that was requested. */

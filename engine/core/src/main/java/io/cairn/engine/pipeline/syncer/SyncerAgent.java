@@ -136,7 +136,7 @@ public final class SyncerAgent implements Agent {
             requests.released(releaseBelow);
             work++;
         }
-        return work + relieve();
+        return work + log.sealShortened(requests.releasedBelow()) + relieve();
     }
 
     /** @return how long this agent's own thread may park after a cycle without work; requests wake it. */
