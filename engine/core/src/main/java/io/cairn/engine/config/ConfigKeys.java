@@ -120,7 +120,7 @@ public final class ConfigKeys {
     /** Bytes of log since the last snapshot, relative to that snapshot's size, that start one. */
     public static final ConfigKey SNAPSHOT_TRIGGER_RATIO = register(
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
-            .doc("A snapshot starts when the log since the last one is this many times as large as the last snapshot (and at least 64m).")
+            .doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m).")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
 
     /** Time since the last snapshot that starts one, ns, if anything changed. */
@@ -132,9 +132,9 @@ public final class ConfigKeys {
     /** Expected replay time at which a snapshot starts, ns. */
     public static final ConfigKey SNAPSHOT_TRIGGER_REPLAY = register(
         ConfigKey.duration("snapshot.trigger.replay", "4s").between("10ms", "1000000s").zeroIsOff()
-            .doc("Bounds the replay after a crash: a snapshot starts when the log since the last one is expected to take this long " +
-                "to replay, or half as long where that is cheap. What is written during that snapshot comes on top.")
-            .cost("Shorter writes changed pages more often; longer takes more disk for the log and delays the start after a crash."));
+            .doc("Bounds the estimated replay after a crash. Snapshots start early enough to stay below it, and a leader or single node " +
+                "slows writers if they cannot keep up.")
+            .cost("Shorter writes changed pages more often and lowers the highest write rate; longer delays the start after a crash."));
 
     /** Time without writes after which housekeeping starts, ns. */
     public static final ConfigKey SNAPSHOT_TRIGGER_IDLE = register(
@@ -153,30 +153,30 @@ public final class ConfigKeys {
     /** Whether an independent older snapshot is kept. */
     public static final ConfigKey SNAPSHOT_FALLBACK = register(ConfigKey.bool("snapshot.fallback", "true")
         .doc("Keep a second snapshot that shares no file with the newest, and the log after it. With false only the newest snapshot is kept, " +
-            "unless snapshot.retain is above 2.")
+            "unless snapshot.retain is above 2. A node that is short of disk space gives up the fallback, unless you have set this key to true.")
         .cost("About twice the disk. Without it a damaged snapshot can be repaired only from another member or a backup."));
 
     /** Number of snapshots retained. */
     public static final ConfigKey SNAPSHOT_RETAIN = register(ConfigKey.integer("snapshot.retain", "2").between("2", "1000")
-        .doc("Number of snapshots to keep. Also kept: the snapshots that they are based on, and the newest one that shares no file with the latest; "
-            + "the log is kept back to that one.")
-        .cost("Each takes about the size of the state on disk."));
+        .doc("Number of snapshots to keep, with the older files that they need. The fallback is kept in addition. A node that is short of disk "
+            + "space may keep fewer.")
+        .cost("Each takes up to the size of the state on disk, and delays the removal of old files."));
 
     /** Whether snapshots may be incremental. */
     public static final ConfigKey SNAPSHOT_INCREMENTAL = register(ConfigKey.bool("snapshot.incremental", "true")
         .doc("Write only the pages that changed since the snapshot before, where that is cheaper.")
-        .cost("A restart reads the index of each incremental snapshot; merging it takes some background I/O."));
+        .cost("A restart reads the index of each snapshot in the chain, and dead pages take disk space until their file is cleaned."));
 
     /** Number of increments on top of a full snapshot. */
     public static final ConfigKey SNAPSHOT_CHAIN_MAX = register(ConfigKey.integer("snapshot.chain.max", "64").between("0", "1000")
-        .doc("Maximum number of incremental snapshots on top of a full one. From half this number on, the newest are merged; at the limit a full "
-            + "snapshot is written, unless a merge is running. Dead pages are removed regardless of this setting.")
+        .doc("The most older snapshots that a snapshot needs; it copies the live pages of any further ones, if the disk has room. With 0 every "
+            + "snapshot is a full one. Dead pages are removed regardless of this setting.")
         .cost("Longer chains take longer to open; shorter ones copy a large state more often."));
 
     /** Bytes per second a snapshot may write. */
     public static final ConfigKey SNAPSHOT_RATE = register(ConfigKey.size("snapshot.rate", "128m").between("64k", "1024g").zeroIsOff()
-        .doc("Bytes per second a snapshot may write, less while commits wait for the disk; 0 leaves it unlimited. A snapshot goes faster " +
-            "where it would not end before the next one is due, and at close.")
+        .doc("Bytes per second a snapshot may write, counted before compression, and less while commits wait for the disk; 0 is unlimited. " +
+            "A snapshot goes faster if it would not end before the next one is due, when the cache or the disk is nearly full, and at close.")
         .cost("Higher competes with the log's fsyncs and raises tail latency; lower keeps old page versions in memory for longer."));
 
     /** Number of threads that read a snapshot when a node opens. */
