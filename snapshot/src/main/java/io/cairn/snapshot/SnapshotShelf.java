@@ -24,6 +24,9 @@ final class SnapshotShelf {
     final List<String> damagedAtOpen = new ArrayList<>();
     /** Names of snapshots that somebody reads, once for each reader: retention leaves them alone. */
     final List<String> leased = new ArrayList<>();
+    /** Received elements of a chain whose top has not arrived. Retention leaves them alone, even if they are older than the newest snapshot. */
+    final List<String> arriving = new ArrayList<>();
+    long arrivingIndex;
     /** Damaged snapshots that have left the catalog and still have their names. */
     private final List<String> rejected = new ArrayList<>();
     /** Received snapshots that no state descends from yet. The sender has them, so they are nobody's last chain. */
@@ -89,6 +92,9 @@ final class SnapshotShelf {
     void refresh() {
         newest = catalog.newest();
         newestIndex = newest == null ? 0 : newest.index();
+        if (newestIndex > arrivingIndex) {
+            arriving.clear();
+        }
         newestBytes = newest == null ? 0 : newest.storedBytes();
         releasableIndex = context.fallback() ? catalog.releasableIndex(trailingEntries) : Math.max(0, newestIndex - trailingEntries);
         releasedIndex = Math.max(releasedIndex, releasableIndex);

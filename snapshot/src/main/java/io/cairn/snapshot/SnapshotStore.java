@@ -371,7 +371,7 @@ public final class SnapshotStore implements AutoCloseable {
             throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
         }
         upkeep.cancelRewrite();
-        upkeep.removeEarlyPartsAfter(base);
+        upkeep.onArriving(manifest, base, topIndex, isTop);
         final boolean isPart = !isTop && shelf.catalog.chain(manifest) == null;
         final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, isPart, installPace, done -> onInstalled(done, isPart));
         installer = begun;

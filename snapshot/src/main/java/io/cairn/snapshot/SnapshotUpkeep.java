@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Background work on published snapshots: removes what retention gave up, one at a time, and takes the steps of a compaction. Both wait while a
@@ -37,6 +38,7 @@ public final class SnapshotUpkeep {
     private DamagedChainException damage;
     private int readFailures;
     private boolean isFallbackDropped;
+    private boolean isShortOfSpace;
     private boolean isIdle;
     /** Whether {@link #idle} has begun the compaction. */
     private boolean isIdleCompaction;
@@ -161,6 +163,18 @@ public final class SnapshotUpkeep {
     }
 
     /**
+     * While the volume is short of space, no more snapshots are retained than the newest and its fallback: the others would keep cleaned files.
+     *
+     * @param value counts until it is set again.
+     */
+    public void shortOfSpace(final boolean value) {
+        if (value != isShortOfSpace) {
+            isShortOfSpace = value;
+            settledAt = UNSETTLED;
+        }
+    }
+
+    /**
      * The room that the newest chain needs to be cleaned from end to end without a fallback. Reads its index if the chain has changed.
      *
      * @return bytes; the size of the state if the index cannot be read, or if the format has no cleaning.
@@ -202,8 +216,8 @@ public final class SnapshotUpkeep {
         if (newest == null) {
             return 0;
         }
-        final long neededBytes = (context.fallback() ? 2 : 1) * (shelf.chainBytes() - deadBytes());
         final SnapshotManifest fallback = context.fallback() ? shelf.catalog.fallback() : null;
+        final long neededBytes = (fallback == null ? 1 : 2) * (shelf.chainBytes() - deadBytes());
         final long fallbackBytes = fallback == null ? 0 : shelf.catalog.chain(fallback).stream().mapToLong(SnapshotManifest::storedBytes).sum();
         return Math.max(0, shelf.chainBytes() + fallbackBytes + chain.logBytes(newest.index()) - neededBytes);
     }
@@ -218,11 +232,15 @@ public final class SnapshotUpkeep {
     }
 
     /**
-     * How much of what is in progress is copied from older files, and so is freed there.
+     * How much of what is in progress takes the place of live pages in older files, and so is freed there.
      *
      * @return bytes.
      */
     public long copyingBytes() {
+        final SnapshotManifest newest = shelf.newest();
+        if (writer != null && writer.isFull() && newest != null) {
+            return Math.min(writer.bytesExpected(), newest.liveStoredBytes());
+        }
         return writer != null ? writer.copiedBytes() : rewrite != null ? rewrite.bytesExpected() : 0;
     }
 
@@ -385,21 +403,29 @@ public final class SnapshotUpkeep {
         }
     }
 
-    /** Removes the received parts that a chain does not continue whose newest element so far is the given one, or none. */
-    void removeEarlyPartsAfter(final SnapshotManifest base) {
+    /** An element of a chain is about to be received. Removes the parts of earlier transfers that this chain does not continue. */
+    void onArriving(final SnapshotManifest manifest, final SnapshotManifest base, final long topIndex, final boolean isTop) {
         final Set<SnapshotManifest> continued = new HashSet<>();
         for (SnapshotManifest element = base; element != null; element = element.isIncremental() ? shelf.catalog.base(element) : null) {
             continued.add(element);
         }
         shelf.catalog.earlyParts().stream().filter(part -> !continued.contains(part)).forEach(part -> remove(part.name()));
+        shelf.arriving.clear();
+        shelf.arrivingIndex = topIndex;
+        if (!isTop) {
+            shelf.arriving.add(manifest.name());
+            continued.forEach(element -> shelf.arriving.add(element.name()));
+        }
     }
 
     private int retain() {
-        return !isFallbackDropped && (context.fallback() || context.retain() > 2) ? context.retain() : 1;
+        final int least = context.fallback() ? 2 : 1;
+        return isFallbackDropped || isShortOfSpace || context.retain() <= 2 ? least : context.retain();
     }
 
     boolean removeOne() {
-        for (final SnapshotManifest expendable : shelf.catalog.expendable(retain(), context.fallback(), shelf.leased)) {
+        final List<String> held = Stream.concat(shelf.leased.stream(), shelf.arriving.stream()).toList();
+        for (final SnapshotManifest expendable : shelf.catalog.expendable(retain(), context.fallback(), held)) {
             if (!givenUp.contains(expendable.name())) {
                 remove(expendable.name());
                 return true;

@@ -70,6 +70,7 @@ public final class SnapshotWriter {
     private PageEncoder encoder;
     /** Null if no file is read. */
     private Cleaning cleaning;
+    private boolean isFull;
     private boolean isCleaning;
     private int storedPages;
     private int changedPagesLeft;
@@ -218,9 +219,18 @@ public final class SnapshotWriter {
         return bytesExpected;
     }
 
-    /** The most that the pages which are not written yet can take. */
+    /** About the most that the pages which are not written yet can take. Those of a full snapshot are mostly as large as they were before. */
     long bytesLeftMax() {
-        return state == State.PAGES ? (long)changedPagesLeft * arena.pageSize() + Math.max(0, copiedBytesLeft) : 0;
+        if (state != State.PAGES) {
+            return 0;
+        }
+        final long rawBytes = (long)changedPagesLeft * arena.pageSize();
+        return isFull ? Math.min(rawBytes, Math.max(0, bytesExpected - bytesWritten) / 2 * 3) : rawBytes + Math.max(0, copiedBytesLeft);
+    }
+
+    /** Whether it writes every page from memory; false while it walks. */
+    boolean isFull() {
+        return isFull;
     }
 
     /** What it copies from older files. */
@@ -329,7 +339,7 @@ public final class SnapshotWriter {
         manifest.formatVersion = Math.max(PageFormat.version(arena) == 1 ? 1 : request.formatVersionMax, base == null ? 0 : base.formatVersion());
         encoder = new PageEncoder(arena.pageSize(), manifest.formatVersion);
         final boolean isInMemory = !arena.memory().exceedsCache();
-        final boolean isFull =
+        isFull =
             base == null || upkeep.prefersFull(chain, request.index, manifest.formatVersion, stored.cardinality(), live.cardinality(), isInMemory);
         if (isFull) {
             stored.copyFrom(live);

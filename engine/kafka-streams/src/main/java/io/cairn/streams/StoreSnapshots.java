@@ -4,6 +4,7 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
@@ -216,7 +217,7 @@ final class StoreSnapshots {
         lock.lock();
         try {
             if (!isClosed) {
-                work.run();
+                runDespiteDamage(work);
             }
         } catch (final RuntimeException ex) {
             throw new ProcessorStateException("Store " + pages.name() + " cannot write a snapshot: " + ex.getMessage(), ex);
@@ -225,6 +226,19 @@ final class StoreSnapshots {
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
             }
+        }
+    }
+
+    /** A snapshot whose cleaning meets damage fails and sets those files aside. The next one is written from memory. */
+    private void runDespiteDamage(final Runnable work) {
+        final long damagedBefore = store.damage().damagedCount();
+        try {
+            work.run();
+        } catch (final SnapshotException ex) {
+            if (store.damage().damagedCount() == damagedBefore) {
+                throw ex;
+            }
+            work.run();
         }
     }
 

@@ -26,17 +26,26 @@ final class Headroom {
     /** Each new file must be cleaned some day, which takes its size again. A fallback that must stay frees nothing before a cycle has ended. */
     static long cleaningBytes(final PlanLimits limits, final Measurements now) {
         final long newestBytes = Math.max(now.writingBytes, now.nextDirtyBytes);
-        return limits.hasFallback() && !limits.mayDropFallback() ? now.liveStoredBytes + newestBytes : Math.max(now.cleaningRoomBytes, newestBytes);
+        return limits.hasFallback() && !limits.mayDropFallback() ? now.cycleRoomBytes + newestBytes : Math.max(now.cleaningRoomBytes, newestBytes);
     }
 
     /** What must stay free on the volume of the snapshots. */
     static long neededBytes(final PlanLimits limits, final Measurements now) {
-        return now.unwrittenBytes + now.nextDirtyBytes + Math.max(0, cleaningBytes(limits, now) - now.copyingBytes);
+        return now.unwrittenBytes + now.nextDirtyBytes + now.machineBytes + Math.max(0, cleaningBytes(limits, now) - now.copyingBytes);
+    }
+
+    /** Whether each volume has so much room that a fallback would not have to be given up again soon. */
+    static boolean fitsFallback(final PlanLimits limits, final Measurements now) {
+        final long lowWater = lowWaterBytes(marginBytes(limits, now.freeBytes + now.usedBytes));
+        final long logCapacity = now.logFreeBytes + now.logUsedBytes;
+        final long logWanted = 2 * lowWaterBytes(marginBytes(limits, logCapacity)) + Math.min(2 * now.liveStoredBytes, logCapacity / 2);
+        return !now.isLogFull && now.freeBytes - neededBytes(limits, now) > 2 * lowWater + 4 * (now.liveStoredBytes + now.machineBytes) &&
+            (!now.isLogApart || now.logFreeBytes > Math.min(logWanted, logCapacity / 4 * 3));
     }
 
     /** Whether a compaction can finish. */
     static boolean canCompact(final PlanLimits limits, final Measurements now) {
-        final long roomBytes = limits.hasFallback() && !limits.mayDropFallback() ? now.liveStoredBytes : now.cleaningRoomBytes;
+        final long roomBytes = limits.hasFallback() && !limits.mayDropFallback() ? now.cycleRoomBytes : now.cleaningRoomBytes;
         return now.freeBytes - now.unwrittenBytes + now.copyingBytes > roomBytes;
     }
 }

@@ -66,6 +66,12 @@ public final class Measurements {
     public long writingBytes;
     /** The room that cleaning the whole chain needs. */
     public long cleaningRoomBytes;
+    /** The same while a fallback is kept: the rest of a cycle, or two cycles if there is no fallback yet that they would free. */
+    public long cycleRoomBytes;
+    /** The files of a state machine, which each snapshot writes again. */
+    public long machineBytes;
+    /** Whether the log has been compacted and no fallback is left that it continues. */
+    public boolean lacksFallback;
     /** Whether files that were given up a moment ago may still take room. */
     public boolean isFreeing;
     /** Whether the fallback cannot be given up at this moment, as when the newest snapshot cannot be verified. */

@@ -20,7 +20,7 @@ public final class Planner {
     private static final double HEAD_START = 0.1;
     /** On a short volume a byte of log is assumed to take at least so many bytes of headroom: itself, its page, and the cleaning of that. */
     private static final double HEADROOM_PER_LOG_BYTE_MIN = 3;
-    /** Cleaning on a full volume copies at most so many bytes for each that it frees, unless the node is idle. */
+    /** Cleaning on a full volume copies at most so many bytes for each that it frees, unless the node is idle or deletes use up the margin. */
     private static final int COPIED_PER_FREED_MAX = 16;
     private static final int IDLE_WASTE_UNITS = 4;
 
@@ -83,7 +83,7 @@ public final class Planner {
         plan.reason = compactionReason(limits, now, margin, plan);
         if (plan.reason != Reason.NONE) {
             plan.action = Plan.Action.COMPACT;
-        } else if (now.isFallbackDropped && plan.headroomBytes > 2 * lowWater + 4 * now.liveStoredBytes) {
+        } else if (now.isFallbackDropped && !plan.isShortOfSpace && Headroom.fitsFallback(limits, now)) {
             plan.action = Plan.Action.KEEP_FALLBACK;
         }
     }
@@ -148,14 +148,16 @@ public final class Planner {
         }
         if (plan.isShortOfSpace) {
             // The more headroom is left, the more a cycle must free. With a fallback it would take two, so that is given up first.
-            final long shareMin = now.isIdle && now.isFull ? 0 : now.liveStoredBytes / COPIED_PER_FREED_MAX;
+            final boolean isLastResort = now.isFull && now.isIdle || now.isLogFull || plan.headroomBytes < -margin / 3;
+            final long shareMin = isLastResort ? 0 : now.liveStoredBytes / COPIED_PER_FREED_MAX;
             final long wanted = Math.max(margin / 8, Math.max(shareMin, Math.min(plan.headroomBytes, now.liveStoredBytes / 2)));
             final boolean hasFallback = limits.hasFallback() && !now.isFallbackDropped;
             if ((!hasFallback || !limits.mayDropFallback()) && (now.isCompacting || (hasFallback ? now.wasteBytes : now.deadBytes) >= wanted)) {
                 return Reason.SPACE;
             }
         }
-        final boolean isWorthIt = now.isCompacting || isWorthCompacting(now.wasteBytes, now.liveStoredBytes, IDLE_WASTE_UNITS * limits.unitBytes());
+        final boolean isWorthIt = now.isCompacting || now.lacksFallback && Headroom.fitsFallback(limits, now) ||
+            isWorthCompacting(now.wasteBytes, now.liveStoredBytes, IDLE_WASTE_UNITS * limits.unitBytes());
         return now.isIdle && isWorthIt ? Reason.IDLE : Reason.NONE;
     }
 

@@ -265,7 +265,7 @@ public final class SnapshotReceiver implements AutoCloseable {
             doneDue = true;
             return;
         }
-        sink = new SnapshotTransferSink(manifest, store.install(manifest, offer.index));
+        sink = new SnapshotTransferSink(manifest, store.install(manifest, offer.index, isLast()));
     }
 
     private void onHeader(final IncrementHeader header) {

@@ -227,7 +227,7 @@ final class NodeRecovery {
             .storageIo(storageIo)
             .machineName(settings.stateMachineName())
             .retain((int)configuration.integer(ConfigKeys.SNAPSHOT_RETAIN))
-            .chainMax((int)configuration.integer(ConfigKeys.SNAPSHOT_CHAIN_MAX))
+            .chainMax(configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL) ? (int)configuration.integer(ConfigKeys.SNAPSHOT_CHAIN_MAX) : 0)
             .rateBytesPerSecond(rate)
             .removal(rate != 0 && settings.backgroundThreads() ? snapshotRemoval : null)
             .readThreads(settings.backgroundThreads() ? (int)configuration.integer(ConfigKeys.SNAPSHOT_READ_THREADS) : 1)

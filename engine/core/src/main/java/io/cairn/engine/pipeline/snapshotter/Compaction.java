@@ -118,7 +118,7 @@ final class Compaction {
     }
 
     private long diskBytes() {
-        return store.allBytes() + storage.log().sizeBytes();
+        return store.allBytes() + storage.log().diskBytes();
     }
 
     /** Ends the compaction that runs, if there is one. */

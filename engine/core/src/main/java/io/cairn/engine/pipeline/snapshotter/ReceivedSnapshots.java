@@ -136,7 +136,10 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     @Override
     public void beforePublish(final SnapshotManifest manifest) {
         owner.syncOutcomes();
-        storage.intendInstallation(manifest.index(), manifest.term());
+        // The intent of a newer snapshot from an earlier, interrupted transfer must stay.
+        if (manifest.index() >= store.newestIndex()) {
+            storage.intendInstallation(manifest.index(), manifest.term());
+        }
     }
 
     @Override

@@ -11,9 +11,11 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.PlanLimits;
@@ -55,6 +57,7 @@ final class SnapshotSchedule {
     private long activeLogBytes;
     private long measuredBytes = -1;
     private long measuredIndex = -1;
+    private boolean wasCompacting;
 
     SnapshotSchedule(
         final NodeSettings settings, final NodeStorage storage, final VolumeUpkeep volume, final PipelinePositions positions,
@@ -144,6 +147,7 @@ final class SnapshotSchedule {
         now.isCacheDirty = cache != null && cache.needsSnapshot();
         now.isStarting = replay.isStarting();
         now.isLeading = positions.leading.get() != 0;
+        now.lacksFallback = limits.hasFallback() && !now.isFallbackDropped && volume.lacksFallback();
         now.isFailing = positions.snapshotsFailing.get() != 0;
         now.durationNs = positions.snapshotDurationNs.get();
         now.dirtyBytes = replay.dirtyBytes();
@@ -153,11 +157,20 @@ final class SnapshotSchedule {
         final long stateBytes = counts.livePages.get() * storage.state().tables().arena().pageSize();
         now.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, now.liveBytes - stateBytes);
         // These walk the chains, so they are computed only when the snapshots have changed.
-        if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex) {
+        if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex ||
+            now.isCompacting != wasCompacting) {
+            wasCompacting = now.isCompacting;
             measuredBytes = store.allBytes();
             measuredIndex = store.releasableIndex() + store.newestIndex();
             now.deadBytes = store.upkeep().deadBytes();
             now.wasteBytes = store.upkeep().wasteBytes();
+            now.machineBytes = store.newest().stream().flatMap(newest -> newest.files().stream())
+                .filter(file -> file.name().startsWith(MachineFiles.DIRECTORY + '/') && !file.linked()).mapToLong(SnapshotFile::lengthBytes).sum();
+            final long cyclesBytes = (store.releasableIndex() == 0 ? 2 : 1) * now.liveStoredBytes;
+            final long leftBytes = store.upkeep().compactionBytesLeft();
+            // The first of two cycles frees the old fallback.
+            final long cycleLeftBytes = leftBytes > now.liveStoredBytes && store.releasableIndex() > 0 ? leftBytes - now.liveStoredBytes : leftBytes;
+            now.cycleRoomBytes = now.isCompacting ? Math.min(cyclesBytes, cycleLeftBytes) : cyclesBytes;
             volume.onChanged();
         }
     }

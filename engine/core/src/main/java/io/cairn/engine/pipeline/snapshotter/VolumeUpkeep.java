@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
 /**
  * Measures the volumes for the {@link Planner}, and carries out what it says about them.
  *
- * <p>Crash argument: the fallback is given up only after every byte of the newest snapshot was read back. From then on the node behaves as with
+ * <p>Crash argument: a usable fallback is given up only after every byte of the newest snapshot was read back. From then on the node behaves as with
  * {@code snapshot.fallback=false}. Nothing about it is stored: a start keeps a fallback again, until the planner finds the volume short.
  *
  * <p>Owner: the Snapshotter.
@@ -130,6 +130,7 @@ final class VolumeUpkeep {
     /** Publishes the limits of a plan. */
     void apply(final Measurements now, final Plan plan) {
         store.upkeep().limitCleaning(plan.cleaningBytesMax);
+        store.upkeep().shortOfSpace(plan.isShortOfSpace);
         log.allocator().leaveFree(plan.reservedBytes);
         positions.headroomBytes.set(plan.headroomBytes);
         if (plan.isFull != now.isFull) {
@@ -166,7 +167,7 @@ final class VolumeUpkeep {
         verifyNs = nowNs + VERIFY_RETRY_NS;
         try {
             final SnapshotManifest newest = store.newest().orElse(null);
-            if (newest != null && !store.isWhole(newest)) {
+            if (newest != null && !lacksFallback() && !store.isWhole(newest)) {
                 return false;
             }
         } catch (final StorageException ex) {
@@ -175,6 +176,11 @@ final class VolumeUpkeep {
         }
         setFallbackDropped(true, freeBytes);
         return true;
+    }
+
+    /** Whether the log no longer continues any snapshot that is independent of the newest. */
+    boolean lacksFallback() {
+        return store.releasableIndex() + 1 < log.firstIndex();
     }
 
     boolean hasFailedToVerify(final long nowNs) {
