@@ -27,7 +27,7 @@ import java.util.Set;
  * verified, and copied again only if it is damaged.
  *
  * <p>Crash argument: each snapshot is received as one from another member is ({@link SnapshotInstaller}): every byte is checked against the manifest
- * and forced before it gets its name. What it is built on comes first, so whatever is in the target under a name of a snapshot can be restored.
+ * and forced before it gets its name. What it is built on comes first, so each snapshot in the target is restorable or marked as a part.
  * What a crash left is removed by the next copy.
  *
  * <p>One thread; nobody else writes the target.

@@ -159,7 +159,7 @@ public final class ConfigKeys {
     /** Number of snapshots retained. */
     public static final ConfigKey SNAPSHOT_RETAIN = register(ConfigKey.integer("snapshot.retain", "2").between("2", "1000")
         .doc("Number of snapshots to keep, with the older files that they need. The fallback is kept in addition. A node that is short of disk "
-            + "space may keep fewer.")
+            + "space keeps only the newest and the fallback.")
         .cost("Each takes up to the size of the state on disk, and delays the removal of old files."));
 
     /** Whether snapshots may be incremental. */
@@ -192,7 +192,8 @@ public final class ConfigKeys {
     /** Entries kept in the log behind the snapshot that would release them. */
     public static final ConfigKey LOG_TRAILING_ENTRIES = register(ConfigKey.integer("log.trailing.entries", "100000").between("0", "1000000000000")
         .doc("Entries kept before the log's compaction point, for slow followers and subscribers. Unless you set a log.trailing key, a "
-            + "compaction, an idle node and a short volume keep only those that a follower or an open subscriber still needs.")
+            + "compaction and an idle node keep only those that a follower or an open subscriber still needs. A node that is short of disk space "
+            + "keeps none.")
         .cost("Takes disk."));
 
     /** Most bytes of log kept for {@link #LOG_TRAILING_ENTRIES}. */

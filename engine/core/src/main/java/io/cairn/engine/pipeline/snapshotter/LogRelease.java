@@ -8,7 +8,7 @@ import io.cairn.wal.WriteAheadLog;
 
 import java.util.function.LongSupplier;
 
-/** Tells the Syncer how much of the log the snapshots cover, whenever a snapshot, a merge or the end of a transfer changes that. Snapshotter. */
+/** Tells the Syncer how much of the log the snapshots cover, whenever a snapshot, a compaction or a transfer changes that. Snapshotter. */
 final class LogRelease {
     /** An idle store, or one on a short volume, gives up its trailing log only for this much disk. */
     private static final long TRIMMED_BYTES_MIN = 16 << 20;
