@@ -98,14 +98,23 @@ public final class GradualRemoval implements AutoCloseable {
         }
         final long pieceBytes = isHurried ? HURRIED_PIECE_BYTES : PIECE_BYTES;
         isHurried = false;
-        final NamelessFile file = files.poll();
-        final NamelessFile.Sharing sharing = file.sharing();
         workedNs = nowNs;
-        pauseNs = sharing == NamelessFile.Sharing.READERS ? LOOK_NS : PIECE_NS;
-        if (sharing == NamelessFile.Sharing.READERS) {
+        pauseNs = LOOK_NS;
+        // A file that somebody reads does not hold up the others.
+        for (int i = files.size(); i > 0; i--) {
+            final NamelessFile file = files.poll();
+            final NamelessFile.Sharing sharing = file.sharing();
+            if (sharing != NamelessFile.Sharing.READERS) {
+                pauseNs = PIECE_NS;
+                free(file, sharing, pieceBytes);
+                return 1;
+            }
             files.addLast(file);
-            return 0;
         }
+        return 0;
+    }
+
+    private void free(final NamelessFile file, final NamelessFile.Sharing sharing, final long pieceBytes) {
         heldBytes -= file.lengthBytes();
         if (sharing == NamelessFile.Sharing.NOBODY && file.cut(pieceBytes)) {
             heldBytes += file.lengthBytes();
@@ -113,7 +122,6 @@ public final class GradualRemoval implements AutoCloseable {
         } else {
             file.close();
         }
-        return 1;
     }
 
     /**

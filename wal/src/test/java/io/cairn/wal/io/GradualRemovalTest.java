@@ -93,6 +93,18 @@ final class GradualRemovalTest {
     }
 
     @Test
+    void shouldFreeOtherFilesWithoutWaitingForOneThatIsRead() throws IOException {
+        final Path read = Files.write(dir.resolve("read"), content);
+        try (InputStream reader = Files.newInputStream(read)) {
+            removal.delete(read);
+            removal.delete(file);
+            work(1);
+            assertEquals(4 * MIB, lengthWithoutName());
+            assertArrayEquals(content, reader.readAllBytes());
+        }
+    }
+
+    @Test
     void shouldFinishWithoutWaitingForAnotherProcessThatReads() throws IOException {
         final Process reader = new ProcessBuilder("cat").redirectInput(file.toFile()).start();
         try (InputStream read = reader.getInputStream()) {
