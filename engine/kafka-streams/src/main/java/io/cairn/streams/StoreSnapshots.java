@@ -42,7 +42,9 @@ final class StoreSnapshots {
     /** The snapshot in progress and its state; null if there is none. */
     private volatile SnapshotWriter writer;
     private StorePages.Version writing;
+    /** After a failed snapshot tidying goes on, because it frees the space that the next one may need. */
     private long retryNs = System.nanoTime();
+    private long tidyRetryNs = retryNs;
     private boolean isClosed;
 
     private StoreSnapshots(final SnapshotStore store, final StorePages pages, final long bytesPerSecond) {
@@ -122,12 +124,14 @@ final class StoreSnapshots {
         if (!lock.tryLock()) {
             return -1;
         }
+        boolean isTidying = false;
         try {
-            if (isClosed || System.nanoTime() - retryNs < 0) {
+            if (isClosed || System.nanoTime() - tidyRetryNs < 0) {
                 return -1;
             }
             final long before = store.upkeep().writtenBytes();
-            if (writer != null || begin(need)) {
+            isTidying = writer == null && (System.nanoTime() - retryNs < 0 || !begin(need));
+            if (!isTidying) {
                 step();
             } else if (!tidy()) {
                 return -1;
@@ -135,11 +139,13 @@ final class StoreSnapshots {
             return store.upkeep().writtenBytes() - before;
         } catch (final RuntimeException ex) {
             retryNs = System.nanoTime() + RETRY_NS;
+            tidyRetryNs = isTidying || writer != null ? retryNs : tidyRetryNs;
             LOG.warn("Snapshots of store {} are interrupted: after a crash more of its changelog is replayed", pages.name(), ex);
             return -1;
         } catch (final Error fatal) {
             // The thread goes on for the other stores, and this one tells the application.
             retryNs = System.nanoTime() + RETRY_NS;
+            tidyRetryNs = retryNs;
             LOG.error("Snapshots of store {} have failed", pages.name(), pages.fail(fatal));
             return -1;
         } finally {
