@@ -3,43 +3,43 @@ package io.cairn.snapshot;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.cache.CachedPages;
+import io.cairn.snapshot.cache.RemovedFiles;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.wal.io.StorageException;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The arenas that read their pages from the files of one store. Tells them of new and rewritten snapshots, and gives their caches time for background
  * work. Owner: the thread of the store.
  */
 final class CachedArenas {
-    /** How often an arena is asked to let go of files that only its retired pages needed. */
-    private static final long FORGET_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
-
     private final SnapshotContext context;
     private final SnapshotShelf shelf;
+    private final ScratchSpace scratch;
     private final List<Attached> arenas = new ArrayList<>();
     private long seenChanges = -1;
-    private long forgottenNs;
     private boolean isWarming = true;
 
     private static final class Attached {
         private final CachedPages pages;
+        private final RemovedFiles removed;
         /** The snapshot that holds its clean live pages, and the names of that chain; null and empty if some are elsewhere. */
         private SnapshotManifest top;
         private List<String> chain = List.of();
 
-        Attached(final CachedPages pages) {
+        Attached(final CachedPages pages, final ScratchSpace scratch) {
             this.pages = pages;
+            removed = new RemovedFiles(pages, scratch);
         }
     }
 
-    CachedArenas(final SnapshotContext context, final SnapshotShelf shelf) {
+    CachedArenas(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep) {
         this.context = context;
         this.shelf = shelf;
+        scratch = new ScratchSpace(context, shelf, upkeep);
     }
 
     void onRestored(final LoadedSnapshot loaded) {
@@ -116,6 +116,20 @@ final class CachedArenas {
         }
     }
 
+    /** See {@link RemovedFiles#doWork}. */
+    int releaseRemoved(final long nowNs) {
+        int work = 0;
+        for (int i = 0; i < arenas.size(); i++) {
+            work += arenas.get(i).removed.doWork(nowNs);
+        }
+        return work;
+    }
+
+    /** Closes the removed files that no page needs, without waiting for the next check. */
+    void closeRemoved() {
+        arenas.forEach(arena -> arena.removed.closeUnneeded());
+    }
+
     void warming(final boolean value) {
         isWarming = value;
     }
@@ -123,17 +137,12 @@ final class CachedArenas {
     /** @param isWriting whether a snapshot has work to do now. Warming would take most of the thread and the disk from it. */
     int doWork(final long nowNs, final boolean isWriting) {
         followRewrites();
-        final boolean isForgetting = Math.abs(nowNs - forgottenNs) >= FORGET_INTERVAL_NS;
-        forgottenNs = isForgetting ? nowNs : forgottenNs;
-        int work = 0;
+        int work = releaseRemoved(nowNs);
         for (int i = arenas.size() - 1; i >= 0; i--) {
             final Attached arena = arenas.get(i);
             if (arena.pages.isClosed()) {
                 arenas.remove(i);
                 continue;
-            }
-            if (isForgetting && arena.pages.locations().usesOtherThan(arena.chain)) {
-                arena.pages.forgetUnneeded();
             }
             work += (isWarming && !isWriting ? warm(arena) : 0) + arena.pages.pool().doWork(nowNs);
         }
@@ -184,7 +193,7 @@ final class CachedArenas {
                 return attached;
             }
         }
-        arenas.add(new Attached(pages));
+        arenas.add(new Attached(pages, scratch));
         return arenas.get(arenas.size() - 1);
     }
 

@@ -50,7 +50,7 @@ public final class SnapshotStore implements AutoCloseable {
         io = context.storageIo();
         shelf = new SnapshotShelf(io, context);
         upkeep = new SnapshotUpkeep(context, shelf);
-        cached = new CachedArenas(context, shelf);
+        cached = new CachedArenas(context, shelf, upkeep);
         damage = new SnapshotDamage(context, shelf);
         catalogReader = new CatalogReader(context, shelf.catalog);
         io.createDirectories(context.dir());
@@ -496,6 +496,16 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
+     * The part of {@link #doWork} that changes no snapshot: frees the space of removed files that views keep open.
+     *
+     * @param nowNs monotonic time.
+     * @return 0 when there is nothing to do now.
+     */
+    public int releaseRemovedFiles(final long nowNs) {
+        return cached.releaseRemoved(nowNs);
+    }
+
+    /**
      * Takes note of a damaged page that a read has met, and sets its snapshot aside with all that is built on it. The arena still lacks the page:
      * restore the newest snapshot that is left. If the read met a passing error, nothing is set aside.
      *
@@ -555,22 +565,15 @@ public final class SnapshotStore implements AutoCloseable {
         if (writer == null) {
             upkeep.catchUp();
         }
+        cached.closeRemoved();
     }
 
-    /**
-     * What cleans, compacts and removes the snapshots.
-     *
-     * @return its controls, for the Snapshotter.
-     */
+    /** @return the controls of what cleans, compacts and removes the snapshots, for the Snapshotter. */
     public SnapshotUpkeep upkeep() {
         return upkeep;
     }
 
-    /**
-     * What reports damage and failures, and takes intact snapshots back.
-     *
-     * @return its controls.
-     */
+    /** @return the controls of what reports damage and failures, and takes intact snapshots back. */
     public SnapshotDamage damage() {
         return damage;
     }

@@ -92,7 +92,11 @@ public final class SnapshotUpkeep {
         writer = value;
     }
 
-    /** A snapshot has written some bytes. */
+    boolean isWriting(final String name) {
+        return writer != null && name.equals(writer.name());
+    }
+
+    /** A snapshot or a copy of pinned pages has written some bytes. */
     void onWritten(final long bytes) {
         writtenBytes += bytes;
     }

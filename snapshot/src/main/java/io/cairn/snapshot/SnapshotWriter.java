@@ -219,6 +219,11 @@ public final class SnapshotWriter {
         return bytesExpected;
     }
 
+    /** Null before its files are begun, and once they are published. */
+    String name() {
+        return build == null ? null : build.name();
+    }
+
     /** About the most that the pages which are not written yet can take. Those of a full snapshot are mostly as large as they were before. */
     long bytesLeftMax() {
         if (state != State.PAGES) {

@@ -77,6 +77,7 @@ public final class CachedPages implements PageMemory {
     private final AtomicLong dirty = new AtomicLong();
     /** Written by the arena's writer only. */
     private final AtomicLong changes = new AtomicLong();
+    private final AtomicLong frees = new AtomicLong();
     private final AtomicLong retained = new AtomicLong();
     private final AtomicLong retired = new AtomicLong();
     private volatile long[][] table = new long[1][];
@@ -106,6 +107,11 @@ public final class CachedPages implements PageMemory {
     /** Pages that were allocated or changed, each once per epoch, since the arena was made. */
     public long changedBytes() {
         return changes.get() * pool.pageSize;
+    }
+
+    /** Grows whenever a page may have stopped needing its file. */
+    long changeCount() {
+        return changes.get() + frees.get();
     }
 
     public long retainedBytes() {
@@ -294,6 +300,7 @@ public final class CachedPages implements PageMemory {
         while (!(entry > 0 ? changeState(pageId, entry, IDLE) : (entry & VOID) != 0 || replace(pageId, entry, absent(VOID)))) {
             entry = entry(pageId);
         }
+        frees.lazySet(frees.getPlain() + 1);
     }
 
     @Override
@@ -453,7 +460,7 @@ public final class CachedPages implements PageMemory {
     }
 
     /** Closes the files that no page needs any more. Store's thread. */
-    public void forgetUnneeded() {
+    void forgetUnneeded() {
         locations.retainIf(pageId -> {
             final long entry = entry(pageId);
             return entry > 0 ? (entry & STATE) == CLEAN : isOnDisk(entry);

@@ -10,6 +10,8 @@ import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import org.agrona.CloseHelper;
+import org.agrona.collections.IntArrayList;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -27,7 +29,7 @@ import static io.cairn.snapshot.cache.CachedPages.EXTENT_SHIFT;
 
 /**
  * Where the clean pages of an arena are on disk, and their checksums. A file stays open as long as a page needs it, also after its snapshot was
- * removed, so retention does not have to know about the cache.
+ * removed, so retention does not have to know about the cache. {@link RemovedFiles} bounds the space that this takes.
  * <p>
  * Changed by the thread of the snapshot store, under the lock of this object. Any thread reads without the lock; a read that meets a page on the move
  * fails its checksum or finds the file closed, and is repeated under the lock.
@@ -60,18 +62,6 @@ public final class PageLocations {
     /** Places that were prefetched lately, by page id. A put asks on its caller's thread, when it is queued and when it is flushed. Racy too. */
     private final long[] prefetched = new long[PREFETCHES_REMEMBERED];
 
-    private static final class OpenFile {
-        private final String snapshot;
-        private final StorageFile file;
-        private int pages;
-        private boolean isUnpublished;
-
-        OpenFile(final String snapshot, final StorageFile file) {
-            this.snapshot = snapshot;
-            this.file = file;
-        }
-    }
-
     /** The page file of a snapshot that is still being written. It is opened when the first page is placed in it. */
     public static final class UnpublishedFile {
         private final String snapshot;
@@ -97,6 +87,15 @@ public final class PageLocations {
             places[pageId & EXTENT_MASK] = place;
             checksums[pageId & EXTENT_MASK] = checksum;
             files[pageId & EXTENT_MASK] = file;
+            file.neededBytes += PageRecord.length(place);
+        }
+
+        /** Takes a page off the account of its file. */
+        void uncount(final int slot) {
+            if (files[slot] != null) {
+                files[slot].pages--;
+                files[slot].neededBytes -= PageRecord.length(places[slot]);
+            }
         }
     }
 
@@ -118,14 +117,10 @@ public final class PageLocations {
         return isDamaged;
     }
 
-    /** Whether a file is open that belongs to none of these snapshots. */
-    public synchronized boolean usesOtherThan(final List<String> snapshots) {
+    synchronized void addFilesTo(final List<OpenFile> list) {
         for (int i = 0; i < files.size(); i++) {
-            if (!snapshots.contains(files.get(i).snapshot)) {
-                return true;
-            }
+            list.add(files.get(i));
         }
-        return false;
     }
 
     /** Takes the live pages of a chain, as the first thing. */
@@ -141,7 +136,7 @@ public final class PageLocations {
     }
 
     private OpenFile open(final ChainElement element) {
-        final OpenFile file = new OpenFile(element.findings().snapshot(), element.openPages());
+        final OpenFile file = new OpenFile(element.findings().snapshot(), element.openPages(), OpenFile.Kind.PUBLISHED);
         files.add(file);
         return file;
     }
@@ -189,7 +184,7 @@ public final class PageLocations {
     /**
      * Takes the pages that a chain assigns to its elements.
      *
-     * @param isMove true to leave out pages that have no location, or one in an unpublished file: they have changed since.
+     * @param isMove true to leave out pages that have no location, or one outside the published files: they may have changed since.
      * @param placed told of each page once it can be read.
      */
     synchronized void attach(final SnapshotChain chain, final boolean isMove, final IntConsumer placed) {
@@ -200,7 +195,7 @@ public final class PageLocations {
             try (PagePlaces places = element.places()) {
                 places.forEach(0, Integer.MAX_VALUE, (pageId, place, checksum) -> {
                     final OpenFile before = isMove ? fileOf(pageId) : null;
-                    if (!isMove || before != null && !before.isUnpublished) {
+                    if (!isMove || before != null && before.kind == OpenFile.Kind.PUBLISHED) {
                         place(pageId, file, place, checksum);
                         placed.accept(pageId);
                     }
@@ -213,19 +208,37 @@ public final class PageLocations {
     synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
         expandAll();
         if (file.open == null) {
-            file.open = new OpenFile(file.snapshot, file.opener.get());
-            file.open.isUnpublished = true;
+            file.open = new OpenFile(file.snapshot, file.opener.get(), OpenFile.Kind.UNPUBLISHED);
             files.add(file.open);
         }
         place(pageId, file.open, place, checksum);
     }
 
+    synchronized OpenFile addScratch(final StorageFile file) {
+        final OpenFile scratch = new OpenFile("scratch", file, OpenFile.Kind.SCRATCH);
+        if (closed) {
+            file.close();
+        } else {
+            files.add(scratch);
+        }
+        return scratch;
+    }
+
+    /** The records of these pages were copied to a file, one after the other from a position on. */
+    synchronized void move(final IntArrayList pageIds, final OpenFile file, final long position) {
+        long next = position;
+        for (int i = 0; i < pageIds.size() && !closed; i++) {
+            final int pageId = pageIds.getInt(i);
+            final int entry = PageRecord.entry(placeOf(pageId));
+            place(pageId, file, PageRecord.place(next, entry), checksumOf(pageId));
+            next += PageRecord.length(entry);
+        }
+        closeUnused();
+    }
+
     private void place(final int pageId, final OpenFile file, final long place, final int checksum) {
         final Extent extent = extentFor(pageId);
-        final OpenFile before = extent.files[pageId & EXTENT_MASK];
-        if (before != null) {
-            before.pages--;
-        }
+        extent.uncount(pageId & EXTENT_MASK);
         file.pages++;
         extent.set(pageId, file, place, checksum);
     }
@@ -238,14 +251,18 @@ public final class PageLocations {
             for (int i = 0; all[index] != null && i < EXTENT_PAGES; i++) {
                 final OpenFile file = all[index].files[i];
                 if (file != null && !isNeeded.test(index << EXTENT_SHIFT | i)) {
+                    all[index].uncount(i);
                     all[index].files[i] = null;
-                    file.pages--;
                 }
             }
         }
+        closeUnused();
+    }
+
+    synchronized void closeUnused() {
         for (int i = files.size() - 1; i >= 0; i--) {
-            if (files.get(i).pages == 0) {
-                files.remove(i).file.close();
+            if (files.get(i).pages == 0 && !files.get(i).isCopyTarget) {
+                CloseHelper.quietClose(files.remove(i).file);
             }
         }
     }
@@ -313,7 +330,9 @@ public final class PageLocations {
             return false;
         }
         final long place = extent.places[pageId & EXTENT_MASK];
-        final String failure = PageRecord.isValid(place, pageSize) ? readRecord(file.file, place, address, findings == null) :
+        // Polling opens the file by its name.
+        final boolean mayPoll = findings == null && file.kind != OpenFile.Kind.SCRATCH;
+        final String failure = PageRecord.isValid(place, pageSize) ? readRecord(file.file, place, address, mayPoll) :
             "its entry names an unknown encoding or an impossible length";
         if (failure != null && findings != null) {
             findings.add(PageFile.FILE_NAME, PageRecord.position(place), pageId, failure);
@@ -321,8 +340,8 @@ public final class PageLocations {
         return failure == null && PageDecoder.read(pageId, place, extent.checksums[pageId & EXTENT_MASK], address, address, pageSize, findings);
     }
 
-    /** Reads a record into the frame of its page. @return what went wrong, or null. */
-    private String readRecord(final StorageFile file, final long place, final long address, final boolean mayPoll) {
+    /** Reads a record to an address. @return what went wrong, or null. */
+    String readRecord(final StorageFile file, final long place, final long address, final boolean mayPoll) {
         final long position = PageRecord.position(place);
         final int length = PageRecord.length(place);
         final ByteBuffer buffer = FrameBuffer.wrap(address, length);
@@ -335,9 +354,19 @@ public final class PageLocations {
         }
     }
 
-    private OpenFile fileOf(final int pageId) {
+    OpenFile fileOf(final int pageId) {
         final Extent extent = extentOf(pageId);
         return extent == null ? null : extent.files[pageId & EXTENT_MASK];
+    }
+
+    long placeOf(final int pageId) {
+        final Extent extent = extentOf(pageId);
+        return extent == null ? 0 : extent.places[pageId & EXTENT_MASK];
+    }
+
+    int checksumOf(final int pageId) {
+        final Extent extent = extentOf(pageId);
+        return extent == null ? 0 : extent.checksums[pageId & EXTENT_MASK];
     }
 
     private Extent extentOf(final int pageId) {

@@ -2,7 +2,9 @@ package io.cairn.snapshot.directory;
 
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -91,6 +93,24 @@ public final class SnapshotDirectory {
             return null;
         } catch (final StorageException e) {
             return "a snapshot that is no longer needed could not be removed: " + e.getMessage();
+        }
+    }
+
+    /**
+     * Makes a sparse file that has no name. It is made in a {@code .tmp} directory of its own, so {@link Leftovers} or the next open removes what a
+     * failure or a crash leaves, and the hidden name that FUSE and NFS keep while it is open.
+     */
+    public StorageFile createScratch(final long lengthBytes) {
+        final Path holder = dir.resolve(SnapshotNames.of(0, 0, uniqueCreatedMs(0, 0, 0)) + SnapshotNames.TMP);
+        io.createDirectories(holder);
+        final StorageFile file = io.open(holder.resolve("scratch.dat"), OpenMode.CREATE_NEW);
+        try {
+            file.truncate(lengthBytes);
+            DirectoryTree.delete(io, deletion, holder);
+            return file;
+        } catch (final StorageException e) {
+            file.close();
+            throw e;
         }
     }
 

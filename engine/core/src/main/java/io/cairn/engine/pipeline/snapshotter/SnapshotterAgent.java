@@ -292,7 +292,10 @@ public final class SnapshotterAgent implements Agent {
         compaction.updateStatus();
         cache.tick(nowNs, state == State.IDLE);
         replan(nowNs);
-        return work + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
+        // Retention waits for a snapshot that is being received, but files that it has removed already need not.
+        final boolean mayRelease = (isReceiving() || received.isActive()) && pause.isOver(nowNs);
+        final int released = mayRelease ? pause.charge(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
+        return work + released + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
             case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild(nowNs) ? rebuild(nowNs) : decide(nowNs);
             case REBUILDING -> rebuild(nowNs);
             case CAPTURING -> awaitCapture();
