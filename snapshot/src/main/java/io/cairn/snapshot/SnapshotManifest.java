@@ -179,8 +179,12 @@ public final class SnapshotManifest {
         return replaced;
     }
 
-    /** The name of the oldest snapshot in the chain; null if this is a full one, or if the chain goes down to a full one as before format 3. */
-    String oldest() {
+    /**
+     * Where the chain ends. Nothing older is needed to restore this snapshot.
+     *
+     * @return the name of a directory; null if this is a full snapshot, or if the chain goes down to a full one as before format 3.
+     */
+    public String oldest() {
         return oldest;
     }
 

@@ -15,6 +15,7 @@ import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,36 @@ public final class SnapshotVerifier {
             }
         }
         return names;
+    }
+
+    /**
+     * Finds out from the manifests alone which directories can be restored.
+     *
+     * @param dir the snapshot directory.
+     * @return what they are. One that is neither restorable nor a part has an unreadable manifest, or lacks a directory that it needs.
+     */
+    public Survey survey(final Path dir) {
+        final SnapshotCatalog catalog = readCatalog(dir, false);
+        final Map<String, String> oldestNeeded = new HashMap<>();
+        final Set<String> parts = new HashSet<>();
+        for (final SnapshotManifest manifest : catalog.withParts()) {
+            final List<SnapshotManifest> chain = catalog.chain(manifest);
+            if (chain != null) {
+                oldestNeeded.put(manifest.name(), chain.get(chain.size() - 1).name());
+            } else if (catalog.isPart(manifest)) {
+                parts.add(manifest.name());
+            }
+        }
+        return new Survey(Map.copyOf(oldestNeeded), Set.copyOf(parts));
+    }
+
+    /**
+     * The directories of {@link #names}, by what they are good for.
+     *
+     * @param oldestNeeded for each restorable snapshot, the oldest directory of its chain; its own name if it is a full one.
+     * @param parts        those that only hold pages of newer snapshots, because older files that they needed were cleaned away.
+     */
+    public record Survey(Map<String, String> oldestNeeded, Set<String> parts) {
     }
 
     /**

@@ -7,6 +7,7 @@ import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.SnapshotVerifier.Survey;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.IdleStrategy;
@@ -35,6 +36,8 @@ import java.util.concurrent.CompletionException;
 @Command(name = "snapshot", description = "Lists, shows, verifies and takes the snapshots of a node.", synopsisSubcommandLabel = "COMMAND")
 final class SnapshotGroup {
     private static final String ROOM = "snapshots";
+    private static final String ROW = "%-46s %14s %6s %-24s %-11s %14s %6s %11s  %s%n";
+    private static final String PART = "only a part of newer snapshots, and cannot be restored on its own";
     private static final String DIR = "Data directory or snapshot directory.";
 
     @ParentCommand
@@ -46,13 +49,14 @@ final class SnapshotGroup {
     @Option(names = "--data-dir", paramLabel = "DIR", scope = ScopeType.INHERIT, description = "Same as DIR.")
     private Path dataDir;
 
-    @Command(name = "list", description = "Lists the snapshots, the oldest first.")
+    @Command(name = "list", description = "Lists the snapshots, the oldest first. A part only holds pages of newer ones, and cannot be restored.")
     void list(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
         final Path dir = DirectoryArgument.of(subcommand("list"), dataDir, words).room(ROOM);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
+        final Survey survey = verifier.survey(dir);
         if (!root.isJson()) {
-            root.console().out().printf("%-46s %14s %6s %-24s %-11s %14s%n", "NAME", "INDEX", "TERM", "CREATED", "KIND", "BYTES");
+            root.console().out().printf(ROW, "NAME", "INDEX", "TERM", "CREATED", "KIND", "BYTES", "FORMAT", "COMPRESSION", "OLDEST NEEDED");
         }
         for (final String name : verifier.names(dir)) {
             final SnapshotManifest manifest = readable(verifier, dir, name);
@@ -60,13 +64,15 @@ final class SnapshotGroup {
                 json.object().put("name", name).put("readable", manifest != null);
                 if (manifest != null) {
                     members(json, manifest);
+                    members(json, survey, name);
                 }
                 json.endObject();
             } else if (manifest == null) {
                 root.console().out().printf("%-46s damaged manifest; see cairn snapshot verify%n", name);
             } else {
-                root.console().out().printf("%-46s %14d %6d %-24s %-11s %14d%n", name, manifest.index(), manifest.term(),
-                    Instant.ofEpochMilli(manifest.createdMs()), kind(manifest), manifest.storedBytes());
+                root.console().out().printf(ROW, name, manifest.index(), manifest.term(), Instant.ofEpochMilli(manifest.createdMs()),
+                    survey.parts().contains(name) ? "part" : kind(manifest), manifest.storedBytes(), manifest.formatVersion(),
+                    String.format(Locale.ROOT, "%.1f", compression(manifest)), oldestNeeded(survey, name));
             }
         }
         if (root.isJson()) {
@@ -80,11 +86,14 @@ final class SnapshotGroup {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
         final DirectoryArgument argument = DirectoryArgument.of(subcommand("show"), dataDir, words);
         final Path dir = argument.room(ROOM);
-        final SnapshotManifest manifest = verifier.manifest(dir, chosen(verifier, dir, argument).get(0));
+        final Survey survey = verifier.survey(dir);
+        final String name = argument.words().isEmpty() ? newest(existing(verifier, dir), survey) : chosen(verifier, dir, argument).get(0);
+        final SnapshotManifest manifest = verifier.manifest(dir, name);
         final SnapshotManifest.PageImage pages = manifest.pages();
         if (root.isJson()) {
             final Json json = new Json().object().put("name", manifest.name());
             members(json, manifest);
+            members(json, survey, name);
             json.put("timestampMs", manifest.timestampMs()).put("clusterId", hex(manifest.clusterId())).put("walChain", hex(manifest.walChain()))
                 .put("machine", manifest.machineName()).put("machineVersion", manifest.machineVersion())
                 .put("configurationBytes", manifest.configuration().length)
@@ -102,6 +111,12 @@ final class SnapshotGroup {
             Instant.ofEpochMilli(manifest.timestampMs()));
         line("created", Instant.ofEpochMilli(manifest.createdMs()));
         line("kind", manifest.isIncremental() ? "incremental on " + manifest.base().orElseThrow().name() : "full");
+        line("restorable", survey.parts().contains(name) ? "no: it is " + PART :
+            survey.oldestNeeded().containsKey(name) ? "yes" : "no: a directory that it needs is missing; see cairn snapshot verify");
+        line("oldest needed", oldestNeeded(survey, name));
+        line("format", manifest.formatVersion());
+        line("compression", String.format(Locale.ROOT, "%.1f: %d bytes of live pages take %d in its chain", compression(manifest),
+            manifest.liveBytes(), manifest.liveStoredBytes()));
         line("cluster", hex(manifest.clusterId()));
         line("log chain", hex(manifest.walChain()));
         line("machine", manifest.machineName() + ", version " + manifest.machineVersion());
@@ -115,7 +130,7 @@ final class SnapshotGroup {
     }
 
     @Command(name = "verify", description = "Checks every byte of the snapshots and of what they are built on, and the log of a backup. "
-        + "Exit code 1 if anything is wrong, or if there is no snapshot.")
+        + "Exit code 1 if anything is wrong, or if there is no snapshot that can be restored.")
     void verify(@Parameters(arity = "0..*", paramLabel = "DIR|NAME",
         description = "Data directory or snapshot directory, then names of snapshots (default: all).") final List<String> words) {
         final StorageIo io = new MappedStorageIo();
@@ -127,21 +142,28 @@ final class SnapshotGroup {
         final List<SnapshotFinding> findings = new ArrayList<>();
         final Map<String, List<SnapshotFinding>> known = new HashMap<>();
         int damaged = 0;
+        int parts = 0;
         for (final String name : names) {
             if (root.console().showsProgress()) {
                 root.console().err().println("verifying " + name);
             }
             final List<SnapshotFinding> found = verifier.verifyChain(dir, name, known);
+            // After the verification, during which a running node may have removed the end of the chain.
+            final Survey survey = verifier.survey(dir);
+            final boolean isPart = survey.parts().contains(name);
+            final boolean isRestorable = found.isEmpty() && survey.oldestNeeded().containsKey(name);
             damaged += found.isEmpty() ? 0 : 1;
+            parts += isPart ? 1 : 0;
             findings.addAll(found);
             if (root.isJson()) {
-                json.object().put("name", name).put("whole", found.isEmpty()).array("findings");
+                json.object().put("name", name).put("part", isPart).put("restorable", isRestorable).put("whole", found.isEmpty()).array("findings");
                 found.forEach(finding -> json.object().put("file", finding.file()).put("offset", finding.offset()).put("page", finding.page())
                     .put("message", finding.message()).endObject());
                 json.endArray().endObject();
             } else {
                 found.forEach(finding -> root.console().out().println(finding));
-                root.console().out().println(name + (found.isEmpty() ? " is whole" : " is damaged"));
+                root.console().out().println(name + (!found.isEmpty() ? " is damaged" : isRestorable ? " is whole" :
+                    isPart ? " is intact, but " + PART : " was removed meanwhile"));
             }
         }
         json.endArray();
@@ -151,6 +173,9 @@ final class SnapshotGroup {
         }
         if (damaged > 0) {
             throw new CliFailure(damaged + " of " + names.size() + " snapshots in " + dir + " damaged, first finding: " + findings.get(0));
+        }
+        if (argument.words().isEmpty() && parts == names.size() && verifier.survey(dir).oldestNeeded().isEmpty()) {
+            throw new CliFailure("no snapshot in " + dir + " can be restored: it holds only parts, from a backup or transfer that did not finish");
         }
         if (!ofLog.isEmpty()) {
             throw new CliFailure(ofLog.get(0) + "; take a new backup");
@@ -219,11 +244,13 @@ final class SnapshotGroup {
         return names;
     }
 
+    /** Parts come last where the snapshot that needs them is still being received. */
+    private static String newest(final List<String> names, final Survey survey) {
+        return names.stream().filter(name -> !survey.parts().contains(name)).reduce((older, newer) -> newer).orElse(names.get(names.size() - 1));
+    }
+
     private static List<String> chosen(final SnapshotVerifier verifier, final Path dir, final DirectoryArgument argument) {
         final List<String> names = existing(verifier, dir);
-        if (argument.words().isEmpty()) {
-            return names.subList(names.size() - 1, names.size());
-        }
         for (final String word : argument.words()) {
             if (!names.contains(word)) {
                 throw new CliFailure("no snapshot " + word + " in " + dir + "; see cairn snapshot list");
@@ -243,7 +270,21 @@ final class SnapshotGroup {
     private static void members(final Json json, final SnapshotManifest manifest) {
         json.put("index", manifest.index()).put("term", manifest.term()).put("createdMs", manifest.createdMs())
             .put("incremental", manifest.isIncremental()).put("base", manifest.base().map(SnapshotManifest.SnapshotBase::name).orElse(null))
-            .put("bytes", manifest.storedBytes());
+            .put("bytes", manifest.storedBytes()).put("format", manifest.formatVersion()).put("liveBytes", manifest.liveBytes())
+            .put("liveStoredBytes", manifest.liveStoredBytes()).put("compressionRatio", compression(manifest));
+    }
+
+    private static void members(final Json json, final Survey survey, final String name) {
+        json.put("part", survey.parts().contains(name)).put("restorable", survey.oldestNeeded().containsKey(name))
+            .put("oldestNeeded", survey.oldestNeeded().get(name));
+    }
+
+    private static String oldestNeeded(final Survey survey, final String name) {
+        return survey.oldestNeeded().getOrDefault(name, survey.parts().contains(name) ? "-" : "missing");
+    }
+
+    private static double compression(final SnapshotManifest manifest) {
+        return (double)manifest.liveBytes() / Math.max(1, manifest.liveStoredBytes());
     }
 
     private static String kind(final SnapshotManifest manifest) {

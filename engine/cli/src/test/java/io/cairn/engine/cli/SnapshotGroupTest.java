@@ -10,7 +10,9 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.wal.io.MappedStorageIo;
+import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,6 +23,8 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -117,6 +121,48 @@ class SnapshotGroupTest {
     }
 
     @Test
+    void shouldCallAPartNeitherDamagedNorRestorable(@TempDir final Path other) throws IOException {
+        final UnsafeBuffer bytes = new UnsafeBuffer(ByteBuffer.allocateDirect(64));
+        final Tables tables = new Tables(new PageArena(new DirectExtentSource(), 4096, 16, 1 << 10));
+        final SnapshotContext context = new SnapshotContext().dir(other).storageIo(new MappedStorageIo()).clusterId(42).spaceReserveBytes(0)
+            .incrementPercentMax(100).fallback(false).conclude();
+        final List<SnapshotManifest> taken = new ArrayList<>();
+        try (SnapshotStore store = new SnapshotStore(context)) {
+            // The second snapshot needs the first one for table a, and the third needs only the second, for table b.
+            for (final String table : List.of("$a", "$b")) {
+                final BTree tree = tables.create(table);
+                for (int i = 0; i < 500; i++) {
+                    bytes.putInt(0, i);
+                    tree.put(bytes, 0, 8, bytes, 0, 64);
+                }
+                taken.add(take(store, tables, 10 + taken.size(), true));
+            }
+            tables.drop("$a");
+            taken.add(take(store, tables, 12, true));
+        } finally {
+            tables.arena().close();
+        }
+        IoUtil.delete(other.resolve(taken.get(0).name()).toFile(), false);
+        final String part = taken.get(1).name();
+        final String top = taken.get(2).name();
+        final String place = other.toString();
+
+        final List<String> rows = CliRun.success("snapshot", "list", place).out.lines().toList();
+        assertTrue(rows.get(1).matches(part + " .* part +\\d+ +3 +[\\d.]+  -"), rows.get(1));
+        assertTrue(rows.get(2).matches(top + " .* incremental +\\d+ +3 +[\\d.]+  " + part), rows.get(2));
+        assertTrue(CliRun.success("snapshot", "list", place, "--json").out.contains("\"part\": true, \"restorable\": false, \"oldestNeeded\": null"));
+        assertTrue(CliRun.success("snapshot", "show", place, part).out.contains("restorable     no: it is only a part"));
+        assertTrue(CliRun.success("snapshot", "show", place).out.contains("yes\noldest needed  " + part + "\nformat         3\ncompression "));
+        assertEquals(part + " is intact, but only a part of newer snapshots, and cannot be restored on its own\n" + top + " is whole\n",
+            CliRun.success("snapshot", "verify", place).out);
+
+        // As an interrupted backup leaves it.
+        IoUtil.delete(other.resolve(top).toFile(), false);
+        Files.createFile(other.resolve(part).resolve(SnapshotLayout.PART_NAME));
+        assertTrue(CliRun.of("snapshot", "verify", place).err.contains("can be restored: it holds only parts"));
+    }
+
+    @Test
     void shouldNameFileAndOffsetWhenABitFlipped() throws IOException {
         final Path file = dir.resolve(full.name()).resolve(full.files().get(0).name());
         flipBit(file, Files.size(file) / 2);
@@ -145,8 +191,8 @@ class SnapshotGroupTest {
         final SnapshotManifest.PageImage pages = full.pages();
         final long holes = (long)(pages.pageCount() - pages.livePages()) * pages.pageSize();
         assertTrue(holes > 0, pages.toString());
-        assertTrue(list.lines().anyMatch(line -> line.startsWith(full.name()) && line.endsWith(" " + (full.lengthBytes() - holes))), list);
-        assertTrue(list.lines().anyMatch(line -> line.startsWith(increment.name()) && line.endsWith(" " + increment.lengthBytes())), list);
+        assertTrue(list.lines().anyMatch(line -> line.startsWith(full.name()) && line.contains(" " + (full.lengthBytes() - holes) + " ")), list);
+        assertTrue(list.lines().anyMatch(line -> line.startsWith(increment.name()) && line.contains(" " + increment.lengthBytes() + " ")), list);
     }
 
     @Test

@@ -15,8 +15,10 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -129,7 +131,10 @@ public final class BackupWriter implements SnapshotCopy.Target {
         final long historyId = source.directory() == null ? History.of(top) : source.directory().historyId(top);
         final BackupInfo info = before.info();
         if (info == null || info.index() == 0 && before.snapshots().isEmpty()) {
-            checkUnreadable(incoming);
+            // A first run that was interrupted may have left only parts, which the source has cleaned away since.
+            if (info == null || info.historyId() != historyId) {
+                checkUnreadable(incoming);
+            }
             return new BackupInfo(historyId, 0, 0, 0, 0, source.clockOffsetMsOr(0));
         }
         if (info.historyId() == historyId) {
@@ -144,11 +149,11 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return new BackupInfo(historyId, end.index(), end.index(), end.term(), info.currentAtMs(), info.clockOffsetMs());
     }
 
-    /** Without a readable manifest, only a name in common shows that the snapshots are the source's. */
+    /** Without a restorable snapshot, only a name in common shows that the snapshots are the source's. */
     private void checkUnreadable(final List<SnapshotManifest> incoming) {
         final List<String> names = new SnapshotVerifier(io).names(dir);
         if (!names.isEmpty() && incoming.stream().map(SnapshotManifest::name).noneMatch(names::contains)) {
-            throw new EngineException(dir + ": its snapshots are damaged and may belong to another history; name another directory");
+            throw new EngineException(dir + ": its snapshots are damaged or incomplete, and may belong to another history; name another directory");
         }
     }
 
@@ -177,8 +182,13 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private void copyLogBetweenSnapshots(final List<SnapshotManifest> incoming) {
         final NavigableMap<Long, SnapshotManifest> all = new TreeMap<>(before.snapshots());
         incoming.forEach(manifest -> all.put(manifest.index(), manifest));
+        final Set<String> names = new HashSet<>(new SnapshotVerifier(io).names(dir));
+        incoming.forEach(manifest -> names.add(manifest.name()));
+        boolean isReached = false;
         for (final SnapshotManifest from : all.headMap(all.lastKey()).values()) {
-            copyLog(LogPoint.of(from), LogPoint.of(all.higherEntry(from.index()).getValue()));
+            // No restore starts from a part, so the log after one is of use only if the log before it is here.
+            final boolean isPart = !before.snapshots().containsKey(from.index()) && from.oldest() != null && !names.contains(from.oldest());
+            isReached = (isReached || !isPart) && copyLog(LogPoint.of(from), LogPoint.of(all.higherEntry(from.index()).getValue()));
         }
     }
 

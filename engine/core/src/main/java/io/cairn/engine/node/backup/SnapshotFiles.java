@@ -6,6 +6,7 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -20,7 +21,8 @@ import java.util.regex.Pattern;
 
 /**
  * The snapshots of this member for a reader in another process: names, and bytes of files, which stay readable once they were opened, whatever
- * retention removes. Nothing outside their directory can be named, and nothing is changed but that a new snapshot is taken on request.
+ * retention removes; a manifest only until the next one is opened. Nothing outside their directory can be named, and nothing is changed but that a
+ * new snapshot is taken on request.
  *
  * <p>A query is {@code u8 operation, i64 position, i32 length, path}, little-endian, with the names of a path between slashes.
  */
@@ -48,7 +50,8 @@ public final class SnapshotFiles implements Version {
     static final int HEADER_LENGTH = 1 + Long.BYTES + Integer.BYTES;
     static final int LENGTH_MAX = 512 << 10;
 
-    private static final int FILES_MAX = 1_024;
+    /** The longest chain has 1,000 directories of two files each, besides the manifests and the files of a machine. */
+    private static final int FILES_MAX = 3_072;
     private static final Pattern PATH = Pattern.compile("|[A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*");
 
     private final StorageIo io;
@@ -57,6 +60,7 @@ public final class SnapshotFiles implements Version {
     private final Map<String, StorageFile> open = new HashMap<>();
     private final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH_MAX]);
     private CompletableFuture<SnapshotManifest> taking;
+    private String openManifest;
 
     public SnapshotFiles(final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots) {
         this.io = io;
@@ -103,6 +107,11 @@ public final class SnapshotFiles implements Version {
     }
 
     private Answer openFile(final String path) {
+        if (path.endsWith('/' + SnapshotManifest.FILE_NAME)) {
+            // A reader goes through the manifests of all directories, one after the other, however few of them it needs.
+            CloseHelper.close(open.remove(openManifest));
+            openManifest = path;
+        }
         if (open.size() == FILES_MAX && !open.containsKey(path)) {
             return failed("a snapshot of more than " + FILES_MAX + " files can only be copied on its own machine");
         }

@@ -1,5 +1,6 @@
 package io.cairn.engine.node.backup;
 
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,22 @@ class SnapshotFilesTest {
 
     private static int status(final SnapshotFiles files, final byte operation, final String path) {
         return files.query(SnapshotFiles.encode(operation, 0, 100, path)).status();
+    }
+
+    @Test
+    void shouldHoldOnlyTheLastManifestOpen() throws IOException {
+        for (final String path : new String[] {"a/pages", "a/" + SnapshotManifest.FILE_NAME, "b/" + SnapshotManifest.FILE_NAME}) {
+            Files.createDirectories(dir.resolve(path).getParent());
+            Files.writeString(dir.resolve(path), "content");
+        }
+        try (SnapshotFiles files = new SnapshotFiles(new MappedStorageIo(), dir, CompletableFuture::new)) {
+            status(files, SnapshotFiles.OPEN, "a/pages");
+            status(files, SnapshotFiles.OPEN, "a/" + SnapshotManifest.FILE_NAME);
+            status(files, SnapshotFiles.OPEN, "b/" + SnapshotManifest.FILE_NAME);
+            assertEquals(SnapshotFiles.FAILED, status(files, SnapshotFiles.READ, "a/" + SnapshotManifest.FILE_NAME));
+            assertEquals(SnapshotFiles.OK, status(files, SnapshotFiles.READ, "b/" + SnapshotManifest.FILE_NAME));
+            assertEquals(SnapshotFiles.OK, status(files, SnapshotFiles.READ, "a/pages"));
+        }
     }
 
     @Test
