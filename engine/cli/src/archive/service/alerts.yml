@@ -45,6 +45,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses writes because its state is full; delete keys or raise state.memory.max"
+      - alert: CairnVolumeFull
+        expr: max_over_time(cairn_volume_full[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes because its volume is full; delete data or free space"
+      - alert: CairnFallbackDropped
+        expr: cairn_snapshot_fallback_dropped > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has given up its fallback snapshot for lack of space; delete data or free space"
+      - alert: CairnWritesStalled
+        expr: rate(cairn_write_stall_seconds_total[5m]) > 0.25
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} holds writes back {{ $value | humanizePercentage }} of the time; cairn stat DIR says why"
       - alert: CairnDegraded
         expr: cairn_fallbacks > 0
         labels: {severity: info}

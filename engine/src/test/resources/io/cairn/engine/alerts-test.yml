@@ -42,3 +42,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a0}
             exp_annotations: {summary: a0 refuses writes because its state is full; delete keys or raise state.memory.max}
+  - name: one volume is short and one was full a moment ago
+    interval: 1m
+    input_series:
+      - {series: 'cairn_volume_full{instance="a0"}', values: '0+0x10'}
+      - {series: 'cairn_snapshot_fallback_dropped{instance="a0"}', values: '1+0x10'}
+      - {series: 'cairn_volume_full{instance="b0"}', values: '0+0x5 1 0 0 0 0'}
+      - {series: 'cairn_snapshot_fallback_dropped{instance="b0"}', values: '0+0x10'}
+    alert_rule_test:
+      - alertname: CairnFallbackDropped
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a0}
+            exp_annotations: {summary: a0 has given up its fallback snapshot for lack of space; delete data or free space}
+      - alertname: CairnVolumeFull
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: b0}
+            exp_annotations: {summary: b0 refuses writes because its volume is full; delete data or free space}

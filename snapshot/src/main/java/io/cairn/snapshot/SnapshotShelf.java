@@ -41,6 +41,7 @@ final class SnapshotShelf {
     private volatile long releasableIndex;
     private volatile long newestIndex;
     private volatile long newestBytes;
+    private volatile boolean hasFallback;
     private volatile long allBytes;
     private volatile long chainBytes;
     private volatile SnapshotManifest newest;
@@ -102,6 +103,7 @@ final class SnapshotShelf {
     }
 
     private void measure() {
+        hasFallback = context.fallback() && catalog.fallback() != null;
         chainBytes = newest == null ? 0 : catalog.chain(newest).stream().mapToLong(SnapshotManifest::storedBytes).sum();
         allBytes = catalog.withParts().stream().mapToLong(SnapshotManifest::storedBytes).sum();
     }
@@ -248,6 +250,10 @@ final class SnapshotShelf {
     /** Of the newest snapshot and what it needs. */
     long chainBytes() {
         return chainBytes;
+    }
+
+    boolean hasFallback() {
+        return hasFallback;
     }
 
     long allBytes() {

@@ -179,6 +179,15 @@ public final class SnapshotUpkeep {
     }
 
     /**
+     * Whether there is a fallback now. Any thread.
+     *
+     * @return true if a snapshot is kept that shares no file with the newest.
+     */
+    public boolean hasFallback() {
+        return shelf.hasFallback();
+    }
+
+    /**
      * The room that the newest chain needs to be cleaned from end to end without a fallback. Reads its index if the chain has changed.
      *
      * @return bytes; the size of the state if the index cannot be read, or if the format has no cleaning.

@@ -108,7 +108,6 @@ final class EngineCountersFileTest {
     @Test
     void shouldShowTheSnapshotItStartedFromAndNoMoreTimeThanHasPassed() {
         final long snapshotIndex;
-        final long diskBytes;
         try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = engine.keyValueStore()) {
             store.put(bytes("one"), bytes("1"));
             snapshotIndex = engine.takeSnapshot().join().index();
@@ -116,15 +115,15 @@ final class EngineCountersFileTest {
                 store.putAsync(bytes("key" + i), new byte[50]);
             }
             store.put(bytes("last"), bytes("one"));
-            awaitAtLeast(EngineCounter.SNAPSHOT_DISK, 1);
-            diskBytes = value(EngineCounter.SNAPSHOT_DISK);
         }
+        final long diskBytes = value(EngineCounter.SNAPSHOT_DISK);
+        assertTrue(diskBytes > 0);
         final long startNs = System.nanoTime();
         try (StorageEngine engine = StorageEngine.launch(context())) {
             awaitAtLeast(EngineCounter.APPLIED_ENTRIES, 20_000);
             assertTrue(engine.isServing());
             assertEquals(snapshotIndex, value(EngineCounter.SNAPSHOT_INDEX));
-            assertEquals(diskBytes, value(EngineCounter.SNAPSHOT_DISK));
+            Members.await(() -> value(EngineCounter.SNAPSHOT_DISK) == diskBytes);
             assertTrue(value(EngineCounter.SNAPSHOT_SIZE) > 0);
             final long applyNs = value(EngineCounter.APPLY_TIME);
             assertTrue(applyNs > 0 && applyNs <= System.nanoTime() - startNs, () -> "it says that it applied for " + applyNs + " ns");

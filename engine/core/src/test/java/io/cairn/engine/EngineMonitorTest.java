@@ -23,8 +23,8 @@ final class EngineMonitorTest {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"))) {
             assertTrue(engine.isServing());
             threads = Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> !before.contains(thread) && thread.getName().matches("cairn-(monitor|events)")).toList();
-            assertEquals(2, threads.size());
+                .filter(thread -> !before.contains(thread) && thread.getName().matches("cairn-(monitor|events|disk-usage)")).toList();
+            assertEquals(3, threads.size());
             final Thread events = threads.stream().filter(thread -> thread.getName().endsWith("events")).findFirst().orElseThrow();
             Members.await(() -> events.getState() == Thread.State.WAITING);
         }

@@ -37,6 +37,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class EventsTest {
     private static final long PATIENCE_S = 60;
     private static final String AMOUNT = "\\d+ (bytes|KiB|MiB) in \\d+[.\\d]* m?s";
+    private static final String REQUESTED = " \\(0 bytes copied from older files, compression \\d+\\.\\d\\), because it was requested";
 
     @TempDir
     private Path dir;
@@ -78,7 +79,7 @@ final class EventsTest {
         }
         assertLines(CollectedEvents.lines(""),
             "INFO recovery created a new data directory: " + data,
-            "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT,
+            "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT + REQUESTED,
             "WARN snapshot .*snapshots.*; the log is kept, and the snapshot is tried again",
             "INFO node shut down cleanly; the log ends with entry \\d+");
 
@@ -151,7 +152,7 @@ final class EventsTest {
         }
         assertLines(CollectedEvents.lines(""),
             "INFO recovery created a new data directory: .*",
-            "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT,
+            "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT + REQUESTED,
             "INFO node shut down cleanly; the log ends with entry \\d+");
     }
 

@@ -29,8 +29,9 @@ import java.util.concurrent.locks.LockSupport;
     description = "Frees the disk that deleted and overwritten data take, in a data directory or on the members of a cluster.",
     footer = {
         "",
-        "Takes a snapshot, rewrites it and its fallback with live pages only, and deletes the log before them. It needs room for",
-        "one more copy of the state, and writes at snapshot.rate. Members compact one after the other while they serve. It can",
+        "Takes a snapshot, copies the live pages out of the older files, oldest first, and deletes those files and the log",
+        "before them. It writes at snapshot.rate. With a fallback it needs room for one more copy of the compressed state;",
+        "without one, only for the file that is being cleaned. Members compact one after the other while they serve. It can",
         "be interrupted at any time. Prints the bytes that snapshots and log take before and afterwards."
     })
 final class CompactCommand implements Runnable {

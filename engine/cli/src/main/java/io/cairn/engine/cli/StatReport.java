@@ -54,6 +54,7 @@ final class StatReport {
             text.append(System.lineSeparator());
         }
         appendDerived(text, samples);
+        new StorageSummary(samples).appendTo(text);
         for (final CountersView.ErrorSample error : view.errors()) {
             text.append(String.format(Locale.ROOT, "error %d times, first %s, last %s: %s%n", error.count(), Instant.ofEpochMilli(error.firstMs()),
                 Instant.ofEpochMilli(error.lastMs()), traces ? error.trace() : firstLine(error.trace())));
@@ -89,6 +90,9 @@ final class StatReport {
         if (sample.counter() == EngineCounter.THREADING) {
             return threading(sample.value());
         }
+        if (sample.counter() == EngineCounter.SNAPSHOT_REASON || sample.counter() == EngineCounter.WRITE_STALL_REASON) {
+            return StorageSummary.reasonName(sample.value());
+        }
         if (sample.counter() == EngineCounter.CLUSTER_INFO) {
             return Long.toHexString(sample.value());
         }
@@ -115,8 +119,9 @@ final class StatReport {
         json.endObject().object("derived")
             .put("entriesPerForce", StatCommand.ratio(samples, EngineCounter.FORCED_ENTRIES, EngineCounter.FORCES))
             .put("meanForceNs", StatCommand.ratio(samples, EngineCounter.FORCE_TIME, EngineCounter.FORCES))
-            .put("meanApplyNs", StatCommand.ratio(samples, EngineCounter.APPLY_TIME, EngineCounter.APPLIED_ENTRIES))
-            .endObject().array("errors");
+            .put("meanApplyNs", StatCommand.ratio(samples, EngineCounter.APPLY_TIME, EngineCounter.APPLIED_ENTRIES));
+        new StorageSummary(samples).putInto(json);
+        json.endObject().array("errors");
         for (final CountersView.ErrorSample error : view.errors()) {
             json.object().put("count", error.count()).put("firstMs", error.firstMs()).put("lastMs", error.lastMs())
                 .put("error", traces ? error.trace() : firstLine(error.trace())).endObject();

@@ -4,10 +4,12 @@ import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
+import io.cairn.snapshot.plan.Reason;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.Map;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,6 +30,42 @@ class StatReportTest {
             final String text = report.text(view, true);
             assertTrue(text.startsWith("node 3  "), text);
             return text.lines().filter(line -> line.startsWith("commands ")).findFirst().orElseThrow();
+        }
+    }
+
+    @Test
+    void shouldExplainTheStorageInWords() {
+        final Path file = dir.resolve("counters.dat");
+        try (EngineCounters counters = EngineCounters.create(file, ERROR_LOG_LENGTH, 3, () -> 1); CountersView view = CountersView.open(file)) {
+            assertTrue(report.json(view).contains("\"compressionRatio\": null"));
+            Map.of(EngineCounter.SNAPSHOT_LIVE, 300, EngineCounter.SNAPSHOT_LIVE_STORED, 100, EngineCounter.LOG_WRITTEN, 1_000,
+                EngineCounter.SNAPSHOT_WRITTEN, 2_500, EngineCounter.SNAPSHOT_COPIED, 500, EngineCounter.DISK_USED, 480,
+                EngineCounter.STATE_LIVE, 320, EngineCounter.VOLUME_HEADROOM, 64)
+                .forEach((counter, mebibytes) -> counters.counter(counter).setRelease((long)mebibytes << 20));
+            counters.counter(EngineCounter.SNAPSHOT_REASON).setRelease(Reason.IDLE.ordinal());
+            counters.counter(EngineCounter.WRITE_STALL_REASON).setRelease(Reason.SPACE.ordinal());
+            counters.counter(EngineCounter.WRITE_STALL).setRelease(1_500_000_000L);
+            counters.counter(EngineCounter.SNAPSHOT_FALLBACK_DROPPED).setRelease(1);
+            final String text = report.text(view, false).replaceAll(" +", " ");
+            assertEquals("""
+                last snapshot taken because the node is idle
+                write stalls 1.500 s in all, last because the volume is short of space
+                compression ratio 3.00: 300.0 MiB of live pages are stored in 100.0 MiB
+                write amplification 3.50: 1000.0 MiB of log led to 2.4 GiB of snapshots, of which cleaning copied 500.0 MiB
+                space amplification 1.50: 480.0 MiB on disk for 320.0 MiB of live pages
+                headroom 64.0 MiB free beyond what the next snapshot and deletes need
+                fallback snapshot given up for lack of space; delete data or free space""", text.substring(text.indexOf("last snapshot")));
+            final String json = report.json(view);
+            assertTrue(json.contains("\"snapshotReason\": \"idle\", \"writeStallReason\": \"space\", \"writeStallNs\": 1500000000, " +
+                "\"compressionRatio\": 3.0, \"writeAmplification\": 3.5, \"spaceAmplification\": 1.5, \"headroomBytes\": 67108864"), json);
+        }
+    }
+
+    @Test
+    void shouldNameEveryReasonAsItsCounterDoes() {
+        for (int value = 1; value < Reason.values().length; value++) {
+            assertEquals(EngineCounter.ofTypeId(EngineCounter.SNAPSHOT_REASON.typeId() + value).label(),
+                "snapshots-by-" + StorageSummary.reasonName(value));
         }
     }
 

@@ -10,6 +10,7 @@ import io.cairn.engine.node.events.LifeEvents;
 import io.cairn.engine.node.events.NodeWatch;
 import io.cairn.engine.node.events.SnapshotEvents;
 import io.cairn.engine.node.events.StateWatch;
+import io.cairn.engine.node.events.VolumeWatch;
 import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
@@ -29,6 +30,7 @@ import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.snapshot.plan.Reason;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.Fallbacks;
@@ -50,18 +52,21 @@ import java.util.concurrent.locks.LockSupport;
 public final class EngineMonitor implements AutoCloseable {
     private static final long SAMPLE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    private final NodeSettings settings;
     private final EngineCounters counters;
     private final PrometheusEndpoint prometheus;
     private final Statistics statistics;
-    private final boolean backgroundThreads;
     private final EventLog events;
     private final ErrorWatch errorWatch;
     private final StateWatch stateWatch;
+    private final VolumeWatch volumeWatch;
     private int fallbacksLogged;
     private NodeWatch watch;
     private Thread sampler;
     private Pipeline pipeline;
     private NodeStorage storage;
+    private DiskSampler disk;
+    private StorageMetrics storageMetrics;
     private EngineFailure failure;
     private boolean failureRecorded;
     private long unrepairableRecorded;
@@ -74,16 +79,17 @@ public final class EngineMonitor implements AutoCloseable {
     private EngineMonitor(
         final EngineCounters counters,
         final PrometheusEndpoint prometheus,
-        final boolean backgroundThreads,
+        final NodeSettings settings,
         final EventLog events,
         final ErrorWatch errorWatch) {
-        this.backgroundThreads = backgroundThreads;
+        this.settings = settings;
         this.counters = counters;
         this.prometheus = prometheus;
         this.events = events;
         this.errorWatch = errorWatch;
         this.stateWatch = new StateWatch(events);
-        this.statistics = new Statistics(counters, new SnapshotEvents(events), errorWatch);
+        this.volumeWatch = new VolumeWatch(events);
+        this.statistics = new Statistics(counters, new SnapshotEvents(events), errorWatch, volumeWatch);
     }
 
     /**
@@ -93,21 +99,24 @@ public final class EngineMonitor implements AutoCloseable {
      */
     public static EngineMonitor open(final NodeSettings settings, final int nodeId, final EventLog events) {
         final EffectiveConfiguration configuration = settings.configuration();
-        final Path file = configuration.directory(ConfigKeys.COUNTERS_DIR, settings.dataDirectory())
-            .resolve(configuration.text(ConfigKeys.COUNTERS_FILE));
         final int errorLogLength = (int)configuration.sizeBytes(ConfigKeys.ERROR_LOG_SIZE);
         final ErrorWatch errorWatch = new ErrorWatch(events);
         final EngineCounters counters = settings.backgroundThreads() ?
-            countersIn(file, errorLogLength, nodeId, settings.epochClock(), errorWatch) :
+            countersIn(countersFile(settings), errorLogLength, nodeId, settings.epochClock(), errorWatch) :
             EngineCounters.inMemory(errorLogLength, nodeId, settings.epochClock());
         final int port = (int)configuration.integer(ConfigKeys.PROMETHEUS_PORT);
         try {
             return new EngineMonitor(counters, port == 0 ? null : PrometheusEndpoint.launch(
-                counters.reader(), configuration.text(ConfigKeys.PROMETHEUS_BIND), port), settings.backgroundThreads(), events, errorWatch);
+                counters.reader(), configuration.text(ConfigKeys.PROMETHEUS_BIND), port), settings, events, errorWatch);
         } catch (final RuntimeException ex) {
             counters.close();
             throw ex;
         }
+    }
+
+    private static Path countersFile(final NodeSettings settings) {
+        final EffectiveConfiguration configuration = settings.configuration();
+        return configuration.directory(ConfigKeys.COUNTERS_DIR, settings.dataDirectory()).resolve(configuration.text(ConfigKeys.COUNTERS_FILE));
     }
 
     /** A full disk keeps nobody from reading: the counters are in memory then, and only Prometheus shows them. */
@@ -137,17 +146,21 @@ public final class EngineMonitor implements AutoCloseable {
         pipeline = observedPipeline;
         storage = observedStorage;
         failure = observedFailure;
-        running = backgroundThreads;
+        running = settings.backgroundThreads();
+        statistics.upkeep = storage.snapshots().upkeep();
         set(EngineCounter.THREADING, pipeline.threadingMode().ordinal());
         set(EngineCounter.CORES, Runtime.getRuntime().availableProcessors());
-        if (!backgroundThreads) {
+        if (!running) {
             return;
         }
         LibraryVersions.warnings().forEach(new LifeEvents(events)::onDegraded);
         watch = new NodeWatch(events, pipeline, storage, memberId, System.nanoTime());
+        disk = new DiskSampler(settings, storage, countersFile(settings));
+        storageMetrics = new StorageMetrics(counters, storage.snapshots(), pipeline.positions(), disk, events);
         sampler = new Thread(this::sample, "cairn-monitor");
         sampler.setDaemon(true);
         sampler.start();
+        disk.start();
     }
 
     /** The node did not come so far that it could be observed. */
@@ -201,19 +214,14 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.REPLY_QUEUE_BYTES, pipeline.clients().replyDepthBytes());
         set(EngineCounter.CLIENTS, pipeline.clients().count());
         set(EngineCounter.INGRESS_BACK_PRESSURE, pipeline.clients().backPressuredCount());
-        set(EngineCounter.LOG_DISK, storage.log().sizeBytes());
-        set(EngineCounter.SNAPSHOT_INDEX, storage.snapshots().newestIndex());
-        set(EngineCounter.SNAPSHOT_SIZE, storage.snapshots().newestBytes());
-        set(EngineCounter.SNAPSHOT_DISK, storage.snapshots().allBytes());
-        set(EngineCounter.SNAPSHOTS_DAMAGED, storage.snapshots().damage().damagedCount());
-        set(EngineCounter.SNAPSHOT_MERGE_FAILURES, storage.snapshots().damage().failedMergeCount());
-        set(EngineCounter.SNAPSHOT_REMOVAL_FAILURES, storage.snapshots().damage().failedRemovalCount());
+        set(EngineCounter.REPLAY_EXPECTED, pipeline.expectedReplayNs());
         set(EngineCounter.CLUSTER_INFO, pipeline.positions().clusterId.get());
         set(EngineCounter.MEMBER_CONDITION, pipeline.control().condition().ordinal());
         sampleCounts(pipeline.counts());
         sampleStateUsage();
         sampleCache(storage.cache());
-        sampleAmplification();
+        storageMetrics.sample(counters.counter(EngineCounter.STATE_LIVE).get(), System.nanoTime());
+        volumeWatch.tick(System.nanoTime());
         sampleFallbacks();
         if (failure.isFailed() && !failureRecorded) {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
@@ -247,22 +255,8 @@ public final class EngineMonitor implements AutoCloseable {
             set(EngineCounter.CACHE_DIRTY, cache.dirtyBytes());
             set(EngineCounter.CACHE_HITS, hits);
             set(EngineCounter.CACHE_MISSES, misses);
-            set(EngineCounter.CACHE_HIT_PERCENT, misses == 0 ? 100 : percent(hits, hits + misses));
+            set(EngineCounter.CACHE_HIT_PERCENT, misses == 0 ? 100 : StorageMetrics.percent(hits, hits + misses));
         }
-    }
-
-    private void sampleAmplification() {
-        final long logBytes = pipeline.positions().appliedBytes.get();
-        final long snapshotBytes = storage.snapshots().upkeep().writtenBytes();
-        final long liveBytes = pipeline.counts().livePages.get() * storage.state().tables().arena().pageSize();
-        set(EngineCounter.SNAPSHOT_WRITTEN, snapshotBytes);
-        set(EngineCounter.REPLAY_EXPECTED, pipeline.expectedReplayNs());
-        set(EngineCounter.WRITE_AMPLIFICATION_PERCENT, percent(logBytes + snapshotBytes, logBytes));
-        set(EngineCounter.SPACE_AMPLIFICATION_PERCENT, percent(storage.log().sizeBytes() + storage.snapshots().allBytes(), liveBytes));
-    }
-
-    private static long percent(final long part, final long whole) {
-        return whole == 0 ? 0 : Math.round(100.0 * part / whole);
     }
 
     private void sampleFallbacks() {
@@ -374,6 +368,7 @@ public final class EngineMonitor implements AutoCloseable {
             ThreadEnd.await(sampler);
             // A thread that has ended still refers to its context class loader. Also, a second close must not write to the unmapped counters.
             sampler = null;
+            disk.stop();
             sampleOnce();
             errorWatch.tick(System.nanoTime());
             if (!failureRecorded) {
@@ -395,13 +390,20 @@ public final class EngineMonitor implements AutoCloseable {
         private final EngineCounters counters;
         private final SnapshotEvents snapshots;
         private final ErrorWatch errors;
+        private final VolumeWatch volume;
         private final AtomicCounter forces;
         private final AtomicCounter forcedEntries;
         private final AtomicCounter forceTime;
         private final AtomicCounter forceTimeMax;
         private final AtomicCounter[] dutyCycleMax = new AtomicCounter[AgentRole.values().length];
+        /** Set before the agents start. */
+        private SnapshotUpkeep upkeep;
+        /** Of the snapshot in progress. Owner: the Snapshotter. */
+        private Reason snapshotReason = Reason.NONE;
+        private long copiedBytesBefore;
 
-        private Statistics(final EngineCounters counters, final SnapshotEvents snapshots, final ErrorWatch errors) {
+        private Statistics(final EngineCounters counters, final SnapshotEvents snapshots, final ErrorWatch errors, final VolumeWatch volume) {
+            this.volume = volume;
             this.counters = counters;
             this.snapshots = snapshots;
             this.errors = errors;
@@ -425,6 +427,24 @@ public final class EngineMonitor implements AutoCloseable {
         @Override
         public void onSnapshotBegun(final Reason reason) {
             counters.counter(EngineCounter.SNAPSHOT_RUNNING).setRelease(1);
+            snapshotReason = reason;
+            copiedBytesBefore = upkeep.copiedBytes();
+        }
+
+        @Override
+        public void onCompactionBegun(final Reason reason) {
+            snapshots.onCompactionBegun(reason, upkeep.wasteBytes());
+        }
+
+        @Override
+        public void onFallback(final boolean isDropped, final long freeBytes) {
+            counters.counter(EngineCounter.SNAPSHOT_FALLBACK_DROPPED).setRelease(isDropped ? 1 : 0);
+            snapshots.onFallback(isDropped, freeBytes);
+        }
+
+        @Override
+        public void onVolume(final boolean isFull, final long freeBytes) {
+            volume.onVolume(isFull, freeBytes);
         }
 
         @Override
@@ -435,7 +455,11 @@ public final class EngineMonitor implements AutoCloseable {
                 counters.counter(EngineCounter.SNAPSHOTS_INCREMENTAL).incrementRelease();
             }
             counters.counter(EngineCounter.SNAPSHOT_DURATION).setRelease(durationNs);
-            snapshots.onTaken(durationNs, manifest);
+            counters.counter(EngineCounter.SNAPSHOT_REASON).setRelease(snapshotReason.ordinal());
+            if (snapshotReason != Reason.NONE) {
+                counters.counter(StorageMetrics.snapshotsBy(snapshotReason)).incrementRelease();
+            }
+            snapshots.onTaken(durationNs, manifest, snapshotReason, upkeep.copiedBytes() - copiedBytesBefore);
         }
 
         @Override

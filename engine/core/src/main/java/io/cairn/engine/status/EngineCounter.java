@@ -96,7 +96,7 @@ public enum EngineCounter {
     /** Snapshots that failed. */
     SNAPSHOT_FAILURES(1072, Kind.COUNTER, Unit.NONE, "Snapshots that failed and will be tried again."),
     /** Size of the newest one. */
-    SNAPSHOT_SIZE(1073, Kind.GAUGE, Unit.BYTES, "Size of the newest snapshot."),
+    SNAPSHOT_SIZE(1073, Kind.GAUGE, Unit.BYTES, "Size of the newest snapshot, without the older files that it needs."),
     /** Time the newest one took. */
     SNAPSHOT_DURATION(1074, Kind.GAUGE, Unit.NANOSECONDS, "Time the newest snapshot took to write."),
     /** Index of the newest one. */
@@ -104,7 +104,7 @@ public enum EngineCounter {
     /** Whether one is being written. */
     SNAPSHOT_RUNNING(1076, Kind.GAUGE, Unit.NONE, "1 while a snapshot is being written."),
     /** Size of all snapshots on disk. */
-    SNAPSHOT_DISK(1077, Kind.GAUGE, Unit.BYTES, "Size of all snapshots on disk."),
+    SNAPSHOT_DISK(1077, Kind.GAUGE, Unit.BYTES, "Size of the snapshot directory on disk, unfinished and damaged snapshots included."),
 
     /** Snapshots sent to other members. */
     SNAPSHOTS_SENT(1120, Kind.COUNTER, Unit.NONE, "Full snapshots that another member has installed."),
@@ -139,7 +139,7 @@ public enum EngineCounter {
         "Datagrams from unauthenticated peers dropped: no free stream slot, malformed, or for another peer's stream."),
 
     /** Size of the log on disk. */
-    LOG_DISK(1080, Kind.GAUGE, Unit.BYTES, "Size of the log on disk, prepared segments included."),
+    LOG_DISK(1080, Kind.GAUGE, Unit.BYTES, "Size of the log on disk, prepared and spare segments included."),
     /** Bytes appended. */
     LOG_APPENDED(1081, Kind.COUNTER, Unit.BYTES, "Bytes of payload appended to the log."),
 
@@ -177,8 +177,8 @@ public enum EngineCounter {
     DIVERGENCES(1009, Kind.COUNTER, Unit.NONE, "Times that this member saw the custom state machines of members give different results."),
     /** With the snapshots that are built on them. */
     SNAPSHOTS_DAMAGED(1084, Kind.COUNTER, Unit.NONE, "Snapshots that were found damaged."),
-    /** A merge is tried again later. */
-    SNAPSHOT_MERGE_FAILURES(1085, Kind.COUNTER, Unit.NONE, "Merges of snapshots that failed."),
+    /** The name is from the merges that compactions have replaced. */
+    SNAPSHOT_MERGE_FAILURES(1085, Kind.COUNTER, Unit.NONE, "Steps of a compaction that failed."),
     /** A removal is tried again later. */
     SNAPSHOT_REMOVAL_FAILURES(1086, Kind.COUNTER, Unit.NONE, "Removals of old snapshots that failed."),
     /** What {@code /ready} reports; 0 on a single node. */
@@ -191,14 +191,70 @@ public enum EngineCounter {
     /** Id of the cluster, 0 for none. Prometheus gets it as a label, because its values are too imprecise for 64 bits. */
     CLUSTER_INFO(1007, Kind.GAUGE, Unit.NONE, "1 with the id of the cluster as a label; 0 on a node that belongs to none."),
 
-    /** What snapshots and merges have written. */
-    SNAPSHOT_WRITTEN(1078, Kind.COUNTER, Unit.BYTES, "Bytes written by snapshots and merges."),
+    /** With what they copy from older files. */
+    SNAPSHOT_WRITTEN(1078, Kind.COUNTER, Unit.BYTES, "Bytes written by snapshots and compactions."),
     /** What {@code snapshot.trigger.replay} bounds. */
     REPLAY_EXPECTED(1079, Kind.GAUGE, Unit.NANOSECONDS, "Estimated time that a restart would spend replaying the log."),
     /** Log and snapshots written, relative to the log. */
     WRITE_AMPLIFICATION_PERCENT(1082, Kind.GAUGE, Unit.NONE, "Bytes written to log and snapshots for 100 bytes of log, since the start."),
-    /** {@link #LOG_DISK} and {@link #SNAPSHOT_DISK}, relative to {@link #STATE_LIVE}. */
-    SPACE_AMPLIFICATION_PERCENT(1083, Kind.GAUGE, Unit.NONE, "Bytes of log and snapshots on disk for 100 bytes of live pages.");
+    /** {@link #DISK_USED}, relative to {@link #STATE_LIVE}. */
+    SPACE_AMPLIFICATION_PERCENT(1083, Kind.GAUGE, Unit.NONE, "Bytes on disk for 100 bytes of live pages."),
+    /** Why the newest snapshot was taken; 0 if none was taken since the start. */
+    SNAPSHOT_REASON(1170, Kind.GAUGE, Unit.NONE,
+        "Reason of the last snapshot: 0 none, 1 entries, 2 log size, 3 ratio, 4 interval, 5 log full, 6 request, 7 cache, 8 replay, 9 idle, "
+            + "10 space, 11 retry."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_ENTRIES(1171, Kind.COUNTER, Unit.NONE, "Snapshots taken because snapshot.trigger.entries was reached."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_LOG_SIZE(1172, Kind.COUNTER, Unit.NONE, "Snapshots taken because snapshot.trigger.bytes was reached."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_RATIO(1173, Kind.COUNTER, Unit.NONE, "Snapshots taken because snapshot.trigger.ratio was reached."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_INTERVAL(1174, Kind.COUNTER, Unit.NONE, "Snapshots taken because snapshot.trigger.interval had passed."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_LOG_FULL(1175, Kind.COUNTER, Unit.NONE, "Snapshots taken because the disk of the log was full."),
+    /** By a user, a backup, a compaction, a transfer or a close, or after damage. */
+    SNAPSHOTS_BY_REQUEST(1176, Kind.COUNTER, Unit.NONE, "Snapshots taken because they were requested."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_CACHE(1177, Kind.COUNTER, Unit.NONE, "Snapshots taken because changed pages filled their share of the cache."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_REPLAY(1178, Kind.COUNTER, Unit.NONE, "Snapshots taken because the replay after a crash approached snapshot.trigger.replay."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_IDLE(1179, Kind.COUNTER, Unit.NONE, "Snapshots taken because the node was idle."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_SPACE(1180, Kind.COUNTER, Unit.NONE, "Snapshots taken because the volume was short of space."),
+    /** A part of {@link #SNAPSHOTS}. */
+    SNAPSHOTS_BY_RETRY(1181, Kind.COUNTER, Unit.NONE, "Snapshots taken because the last one had failed."),
+    /** {@link #STATE_LIVE} as of the newest snapshot. */
+    SNAPSHOT_LIVE(1190, Kind.GAUGE, Unit.BYTES, "Live pages of the newest snapshot, at their size in memory."),
+    /** {@link #SNAPSHOT_LIVE} divided by this is the compression ratio. */
+    SNAPSHOT_LIVE_STORED(1191, Kind.GAUGE, Unit.BYTES, "Live pages of the newest snapshot, at their size on disk."),
+    /** What cleaning has yet to free. */
+    SNAPSHOT_DEAD(1192, Kind.GAUGE, Unit.BYTES, "Dead bytes in the files that the newest snapshot needs."),
+    /** A part of {@link #SNAPSHOT_WRITTEN}. */
+    SNAPSHOT_COPIED(1193, Kind.COUNTER, Unit.BYTES, "Bytes that cleaning and compactions have copied from older snapshot files."),
+    /** Also 0 on a new node, which falls back to its log. */
+    SNAPSHOT_FALLBACK(1194, Kind.GAUGE, Unit.NONE, "1 while there is a fallback snapshot that shares no file with the newest."),
+    /** Never 1 if {@code snapshot.fallback} is set explicitly. */
+    SNAPSHOT_FALLBACK_DROPPED(1195, Kind.GAUGE, Unit.NONE, "1 while the fallback is given up because the volume is short of space."),
+    /** Unlike {@link #LOG_APPENDED} it counts on followers too, and includes the replay of a start. */
+    LOG_WRITTEN(1200, Kind.COUNTER, Unit.BYTES, "Bytes of log records, with their headers, that were applied since the start."),
+    /** {@link #LOG_DISK}, {@link #SNAPSHOT_DISK} and all other files. */
+    DISK_USED(1201, Kind.GAUGE, Unit.BYTES, "Size of all of the node's directories on disk, as du reports it."),
+    /** Negative while deletes use the reserve. */
+    VOLUME_HEADROOM(1202, Kind.GAUGE, Unit.BYTES, "Free space less what is reserved for the next snapshot, cleaning and deletes."),
+    /** Deletes and reads continue. */
+    VOLUME_FULL(1203, Kind.GAUGE, Unit.NONE, "1 while writes that add data are refused with NO_SPACE."),
+    /** Writers see it as later replies. */
+    WRITE_STALL(1210, Kind.COUNTER, Unit.NANOSECONDS, "Time for which committed entries were held back so that snapshots keep up."),
+    /** With the numbers of {@link #SNAPSHOT_REASON}. */
+    WRITE_STALL_REASON(1211, Kind.GAUGE, Unit.NONE, "Reason of the last write stall: 0 none, 7 cache, 8 replay, 10 space."),
+    /** A part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_CACHE(1212, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because changed pages filled their share of the cache."),
+    /** A part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_REPLAY(1213, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls that kept the replay within snapshot.trigger.replay."),
+    /** A part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_SPACE(1214, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because the volume was short of space.");
 
     /** Value of {@link #NODE_STATE}: recovering. */
     public static final long STATE_STARTING = 0;

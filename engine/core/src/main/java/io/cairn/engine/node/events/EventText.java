@@ -32,6 +32,11 @@ final class EventText {
         return amount + " " + UNITS[unit];
     }
 
+    /** With one decimal. */
+    static String ratio(final double value) {
+        return Double.toString(Math.round(10 * value) / 10.0);
+    }
+
     static String duration(final long durationNs) {
         final long ms = TimeUnit.NANOSECONDS.toMillis(durationNs);
         if (ms >= MINUTES_FROM_MS) {

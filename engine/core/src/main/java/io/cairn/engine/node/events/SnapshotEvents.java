@@ -1,6 +1,7 @@
 package io.cairn.engine.node.events;
 
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.plan.Reason;
 import org.slf4j.event.Level;
 
 /**
@@ -16,11 +17,35 @@ public final class SnapshotEvents {
     /**
      * A snapshot was published.
      *
-     * @param durationNs from the decision to the publication.
+     * @param durationNs  from the decision to the publication.
+     * @param copiedBytes of live pages that it has copied from older files.
      */
-    public void onTaken(final long durationNs, final SnapshotManifest manifest) {
+    public void onTaken(final long durationNs, final SnapshotManifest manifest, final Reason reason, final long copiedBytes) {
+        final double compression = (double)manifest.liveBytes() / Math.max(1, manifest.liveStoredBytes());
         log.tell(EventTopic.SNAPSHOT, Level.INFO, "took " + (manifest.isIncremental() ? "an incremental" : "a") + " snapshot at entry " +
-            manifest.index() + ": " + EventText.bytes(manifest.lengthBytes()) + " in " + EventText.duration(durationNs));
+            manifest.index() + ": " + EventText.bytes(manifest.lengthBytes()) + " in " + EventText.duration(durationNs) + " (" +
+            EventText.bytes(copiedBytes) + " copied from older files, compression " + EventText.ratio(compression) + "), because " + reason.text());
+    }
+
+    /**
+     * A compaction begins that nobody has requested.
+     *
+     * @param wasteBytes that it is expected to free.
+     */
+    public void onCompactionBegun(final Reason reason, final long wasteBytes) {
+        // On a short volume one may follow each snapshot, whose line gives the same reason.
+        log.tell(EventTopic.SNAPSHOT, reason == Reason.SPACE ? Level.DEBUG : Level.INFO,
+            "compacting to free about " + EventText.bytes(wasteBytes) + ", because " + reason.text());
+    }
+
+    /** The fallback was given up for lack of space, or is kept again. */
+    public void onFallback(final boolean isDropped, final long freeBytes) {
+        if (isDropped) {
+            log.tell(EventTopic.WARNING, Level.WARN, "gave up the fallback snapshot, because the volume has only " + EventText.bytes(freeBytes) +
+                " free: damage to the newest snapshot now needs a backup or another member; delete data or free space");
+        } else {
+            log.tell(EventTopic.WARNING, Level.INFO, "keeping a fallback snapshot again: the volume has " + EventText.bytes(freeBytes) + " free");
+        }
     }
 
     /**

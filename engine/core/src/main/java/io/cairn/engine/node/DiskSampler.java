@@ -1,0 +1,103 @@
+package io.cairn.engine.node;
+
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.storage.NodeSettings;
+import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.pipeline.ThreadEnd;
+import io.cairn.wal.io.MappedStorageIo;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Measures the node's {@link DiskUsage} on a thread of its own, so that a disk that hangs does not stop the counters and health checks that report
+ * it. Before the first measurement, and where the files are not real ones, the sizes are those that the log and the snapshots know themselves.
+ *
+ * <p>The sizes may be read by any thread.
+ */
+final class DiskSampler {
+    private static final long CHANGING_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long STEADY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** A {@code stat} takes a few microseconds, so this keeps the thread below one percent of a core however many files there are. */
+    private static final long PAUSE_PER_STAT_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private final NodeSettings settings;
+    private final NodeStorage storage;
+    private final Path countersFile;
+    private DiskUsage usage;
+    private Thread thread;
+    private volatile boolean isRunning;
+    private volatile boolean isMeasured;
+    private volatile long snapshotBytes;
+    private volatile long logBytes;
+    private volatile long totalBytes;
+
+    DiskSampler(final NodeSettings settings, final NodeStorage storage, final Path countersFile) {
+        this.settings = settings;
+        this.storage = storage;
+        this.countersFile = countersFile;
+    }
+
+    void start() {
+        if (settings.storageIo() instanceof MappedStorageIo) {
+            isRunning = true;
+            thread = new Thread(this::run, "cairn-disk-usage");
+            thread.setDaemon(true);
+            thread.start();
+        }
+    }
+
+    /** Ends the thread after a last measurement. */
+    void stop() {
+        if (thread != null) {
+            isRunning = false;
+            LockSupport.unpark(thread);
+            ThreadEnd.await(thread);
+            thread = null;
+        }
+    }
+
+    long snapshotBytes() {
+        return isMeasured ? snapshotBytes : storage.snapshots().allBytes();
+    }
+
+    long logBytes() {
+        return isMeasured ? logBytes : storage.log().diskBytes();
+    }
+
+    long totalBytes() {
+        return isMeasured ? totalBytes : snapshotBytes() + logBytes();
+    }
+
+    private void run() {
+        long pauseNs = CHANGING_INTERVAL_NS;
+        boolean isLast = false;
+        while (!isLast) {
+            LockSupport.parkNanos(isRunning ? pauseNs : 0);
+            isLast = !isRunning;
+            try {
+                final long before = totalBytes;
+                measure();
+                pauseNs = Math.max(totalBytes == before ? STEADY_INTERVAL_NS : CHANGING_INTERVAL_NS, usage.statCount() * PAUSE_PER_STAT_NS);
+            } catch (final OutOfMemoryError ex) {
+                // The tree may be half updated, so the next measurement starts over.
+                usage = null;
+            }
+        }
+    }
+
+    private void measure() {
+        if (usage == null) {
+            final Path data = settings.dataDirectory();
+            final Path scratch = settings.configuration().directory(ConfigKeys.STATE_DIR, data.resolve(NodeStorage.STATE_DIRECTORY));
+            usage = new DiskUsage(storage.snapshotDirectory(), NodeStorage.walDirectory(settings), List.of(data, scratch, countersFile));
+        }
+        usage.measure(System.nanoTime());
+        snapshotBytes = usage.snapshotBytes();
+        logBytes = usage.logBytes();
+        totalBytes = usage.totalBytes();
+        isMeasured = true;
+    }
+}

@@ -1,0 +1,233 @@
+package io.cairn.engine.node;
+
+import io.cairn.snapshot.directory.SnapshotNames;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Measures a node's directories as {@code du} does: whole blocks, a file with several names once, and symbolic links followed only at the top.
+ * Java cannot read a file's block count, so sizes are rounded up, and holes count.
+ *
+ * <p>It remembers the tree. A directory is listed again only after its modification time has changed, and a published snapshot never, so measuring
+ * a tree with the same names costs one {@code stat} for each other file and allocates nothing.
+ *
+ * <p>One thread at a time, which may block on the disk.
+ */
+final class DiskUsage {
+    private static final long BLOCK_BYTES = 4096;
+    /** The coarsest resolution of modification times. A second change within it may leave the time as it was. */
+    private static final long RESOLUTION_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final int DEPTH_MAX = 8;
+    /** Several times what a node has. It bounds the work in a directory that also holds other things. */
+    private static final int ENTRIES_MAX = 50_000;
+    private static final int ATTEMPTS = 3;
+    private static final Entry[] NO_ENTRIES = {};
+
+    private final Entry[] roots;
+    private final Set<File> rootFiles = new HashSet<>();
+    private int entryCount;
+    private int statCount;
+    private boolean hasListed;
+    private boolean hasMissedAFile;
+    private long snapshotBytes;
+    private long logBytes;
+    private long totalBytes;
+
+    /** @param others further directories and files. Any of the paths may lie within another, or not exist yet. */
+    DiskUsage(final Path snapshots, final Path log, final List<Path> others) {
+        final List<Path> paths = new ArrayList<>(List.of(snapshots, log));
+        paths.addAll(others);
+        roots = paths.stream().map(path -> new Entry(path.toAbsolutePath().normalize().toFile(), 0, false)).toArray(Entry[]::new);
+        for (final Entry root : roots) {
+            rootFiles.add(root.file);
+        }
+    }
+
+    /** @param nowNs monotonic time. */
+    void measure(final long nowNs) {
+        hasListed = false;
+        hasMissedAFile = true;
+        // A snapshot that is renamed during the walk would be missing from it.
+        for (int attempt = 0; attempt < ATTEMPTS && hasMissedAFile; attempt++) {
+            hasMissedAFile = false;
+            statCount = 0;
+            entryCount = 0;
+            for (final Entry root : roots) {
+                refresh(root, nowNs);
+            }
+        }
+        if (hasListed) {
+            final Set<Object> seen = new HashSet<>();
+            for (final Entry root : roots) {
+                markRepeats(root, seen);
+            }
+        }
+        snapshotBytes = sum(roots[0]);
+        logBytes = sum(roots[1]);
+        totalBytes = snapshotBytes + logBytes;
+        for (int i = 2; i < roots.length; i++) {
+            totalBytes += sum(roots[i]);
+        }
+    }
+
+    long snapshotBytes() {
+        return snapshotBytes;
+    }
+
+    long logBytes() {
+        return logBytes;
+    }
+
+    long totalBytes() {
+        return totalBytes;
+    }
+
+    /** How many entries the last measurement had to ask the file system about. */
+    int statCount() {
+        return statCount;
+    }
+
+    private void refresh(final Entry entry, final long nowNs) {
+        if (entry.isSealed) {
+            entryCount += entry.sealedCount;
+            return;
+        }
+        final int countBefore = entryCount++;
+        statCount++;
+        if (entry.key == null && (entry.depth == 0 && !entry.file.exists() || !identify(entry))) {
+            return;
+        }
+        final long modifiedMs = entry.file.lastModified();
+        if (modifiedMs == 0 && !entry.file.exists()) {
+            hasMissedAFile = true;
+            entry.forget();
+            return;
+        }
+        if (!entry.isDirectory) {
+            entry.bytes = (entry.file.length() + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
+            return;
+        }
+        if (entry.isListingDue(modifiedMs, nowNs)) {
+            list(entry);
+        }
+        for (final Entry child : entry.children) {
+            refresh(child, nowNs);
+        }
+        entry.isSealed = entry.isPublishedSnapshot && !hasMissedAFile;
+        entry.sealedCount = entryCount - countBefore;
+    }
+
+    private boolean identify(final Entry entry) {
+        hasListed = true;
+        try {
+            final Path path = entry.file.toPath();
+            final BasicFileAttributes attributes = entry.depth == 0 ? Files.readAttributes(path, BasicFileAttributes.class) :
+                Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+            entry.key = attributes.fileKey() == null ? entry.file : attributes.fileKey();
+            entry.isDirectory = attributes.isDirectory();
+            entry.isSealed = !attributes.isDirectory() && !attributes.isRegularFile();
+            return !entry.isSealed;
+        } catch (final IOException gone) {
+            hasMissedAFile = true;
+            return false;
+        }
+    }
+
+    private void list(final Entry dir) {
+        hasListed = true;
+        final File[] files = dir.depth < DEPTH_MAX ? dir.file.listFiles() : null;
+        final Map<File, Entry> known = new HashMap<>();
+        for (final Entry child : dir.children) {
+            known.put(child.file, child);
+        }
+        final List<Entry> children = new ArrayList<>();
+        for (int i = 0; files != null && i < files.length && entryCount + i < ENTRIES_MAX; i++) {
+            final Entry child = known.get(files[i]);
+            if (child != null && child.isDirectory) {
+                children.add(child);
+            } else if (!rootFiles.contains(files[i])) {
+                // A file is identified again, because another one may have been renamed over it.
+                children.add(new Entry(files[i], dir.depth + 1, dir == roots[0] && SnapshotNames.isSnapshot(files[i].getName())));
+            }
+        }
+        dir.children = children.toArray(NO_ENTRIES);
+        // A directory that is smaller than a block is stored in its inode or in memory.
+        dir.bytes = dir.file.length() / BLOCK_BYTES * BLOCK_BYTES;
+        hasMissedAFile |= files == null && !dir.file.exists();
+    }
+
+    private static void markRepeats(final Entry entry, final Set<Object> seen) {
+        entry.isRepeat = entry.key != null && !seen.add(entry.key);
+        for (int i = 0; i < entry.children.length && !entry.isRepeat; i++) {
+            markRepeats(entry.children[i], seen);
+        }
+    }
+
+    private static long sum(final Entry entry) {
+        if (entry.isRepeat) {
+            return 0;
+        }
+        long bytes = entry.bytes;
+        for (final Entry child : entry.children) {
+            bytes += sum(child);
+        }
+        return bytes;
+    }
+
+    /** A file or a directory. */
+    private static final class Entry {
+        private final File file;
+        private final int depth;
+        private final boolean isPublishedSnapshot;
+        /** Device and inode; null while it is not known to exist. */
+        private Object key;
+        private boolean isDirectory;
+        /** Whether it cannot change any more, and how many entries it then stands for. */
+        private boolean isSealed;
+        private int sealedCount;
+        /** Whether it is counted under another name. */
+        private boolean isRepeat;
+        private long bytes;
+        private Entry[] children = NO_ENTRIES;
+        private long modifiedMs = Long.MIN_VALUE;
+        private long changedNs;
+        private long listedNs;
+
+        Entry(final File file, final int depth, final boolean isPublishedSnapshot) {
+            this.file = file;
+            this.depth = depth;
+            this.isPublishedSnapshot = isPublishedSnapshot;
+        }
+
+        /** After a change, and again at doubling intervals until a further change is sure to show in the modification time. */
+        boolean isListingDue(final long modifiedNowMs, final long nowNs) {
+            if (modifiedNowMs != modifiedMs) {
+                modifiedMs = modifiedNowMs;
+                changedNs = nowNs;
+            } else if (listedNs - changedNs >= RESOLUTION_NS || nowNs - listedNs < listedNs - changedNs) {
+                return false;
+            }
+            listedNs = nowNs;
+            return true;
+        }
+
+        void forget() {
+            key = null;
+            bytes = 0;
+            children = NO_ENTRIES;
+            modifiedMs = Long.MIN_VALUE;
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package io.cairn.engine.node;
+
+import io.cairn.engine.node.events.EventLog;
+import io.cairn.engine.node.events.StallWatch;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.status.EngineCounter;
+import io.cairn.engine.status.EngineCounters;
+import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.plan.Reason;
+
+/**
+ * Samples what the node writes and stores, the room on its volume, and its write stalls.
+ *
+ * <p>Owner: the monitor's thread.
+ */
+final class StorageMetrics {
+    private final EngineCounters counters;
+    private final SnapshotStore snapshots;
+    private final PipelinePositions positions;
+    private final DiskSampler disk;
+    private final StallWatch stalls;
+    private long stalledNs;
+    private Reason stallReason = Reason.NONE;
+
+    StorageMetrics(
+        final EngineCounters counters, final SnapshotStore snapshots, final PipelinePositions positions, final DiskSampler disk,
+        final EventLog events) {
+        this.counters = counters;
+        this.snapshots = snapshots;
+        this.positions = positions;
+        this.disk = disk;
+        stalls = new StallWatch(events);
+    }
+
+    /** @return the counter of the snapshots that were taken for a reason; null for {@link Reason#NONE}. */
+    static EngineCounter snapshotsBy(final Reason reason) {
+        return switch (reason) {
+            case NONE -> null;
+            case ENTRIES -> EngineCounter.SNAPSHOTS_BY_ENTRIES;
+            case BYTES -> EngineCounter.SNAPSHOTS_BY_LOG_SIZE;
+            case RATIO -> EngineCounter.SNAPSHOTS_BY_RATIO;
+            case TIME -> EngineCounter.SNAPSHOTS_BY_INTERVAL;
+            case LOG_FULL -> EngineCounter.SNAPSHOTS_BY_LOG_FULL;
+            case ON_DEMAND -> EngineCounter.SNAPSHOTS_BY_REQUEST;
+            case DIRTY -> EngineCounter.SNAPSHOTS_BY_CACHE;
+            case REPLAY -> EngineCounter.SNAPSHOTS_BY_REPLAY;
+            case IDLE -> EngineCounter.SNAPSHOTS_BY_IDLE;
+            case SPACE -> EngineCounter.SNAPSHOTS_BY_SPACE;
+            case RETRY -> EngineCounter.SNAPSHOTS_BY_RETRY;
+        };
+    }
+
+    static long percent(final long part, final long whole) {
+        return whole == 0 ? 0 : Math.round(100.0 * part / whole);
+    }
+
+    /** @param liveBytes in the live pages of the state. */
+    void sample(final long liveBytes, final long nowNs) {
+        sampleSnapshots();
+        final long logBytes = positions.appliedBytes.get();
+        final long snapshotBytes = snapshots.upkeep().writtenBytes();
+        set(EngineCounter.LOG_WRITTEN, logBytes);
+        set(EngineCounter.SNAPSHOT_WRITTEN, snapshotBytes);
+        set(EngineCounter.WRITE_AMPLIFICATION_PERCENT, percent(logBytes + snapshotBytes, logBytes));
+        final long diskBytes = disk.totalBytes();
+        set(EngineCounter.LOG_DISK, disk.logBytes());
+        set(EngineCounter.SNAPSHOT_DISK, disk.snapshotBytes());
+        set(EngineCounter.DISK_USED, diskBytes);
+        set(EngineCounter.SPACE_AMPLIFICATION_PERCENT, percent(diskBytes, liveBytes));
+        set(EngineCounter.VOLUME_HEADROOM, positions.headroomBytes.get());
+        set(EngineCounter.VOLUME_FULL, positions.volumeFull.get());
+        sampleStalls(nowNs);
+    }
+
+    private void sampleSnapshots() {
+        set(EngineCounter.SNAPSHOT_INDEX, snapshots.newestIndex());
+        set(EngineCounter.SNAPSHOT_SIZE, snapshots.newestBytes());
+        set(EngineCounter.SNAPSHOT_LIVE, snapshots.liveBytes());
+        set(EngineCounter.SNAPSHOT_LIVE_STORED, snapshots.liveStoredBytes());
+        set(EngineCounter.SNAPSHOT_DEAD, snapshots.upkeep().deadBytes());
+        set(EngineCounter.SNAPSHOT_COPIED, snapshots.upkeep().copiedBytes());
+        set(EngineCounter.SNAPSHOT_FALLBACK, snapshots.upkeep().hasFallback() ? 1 : 0);
+        set(EngineCounter.SNAPSHOTS_DAMAGED, snapshots.damage().damagedCount());
+        set(EngineCounter.SNAPSHOT_MERGE_FAILURES, snapshots.damage().failedMergeCount());
+        set(EngineCounter.SNAPSHOT_REMOVAL_FAILURES, snapshots.damage().failedRemovalCount());
+    }
+
+    /** The time since the last sample goes to the latest reason, which changes much less often. */
+    private void sampleStalls(final long nowNs) {
+        final long addedNs = positions.writeLimit.stalledNs - stalledNs;
+        final Reason latest = positions.writeLimit.stallReason;
+        stalledNs += addedNs;
+        stallReason = latest == Reason.NONE ? stallReason : latest;
+        set(EngineCounter.WRITE_STALL, stalledNs);
+        set(EngineCounter.WRITE_STALL_REASON, stallReason.ordinal());
+        switch (stallReason) {
+            case DIRTY -> counters.counter(EngineCounter.WRITE_STALL_BY_CACHE).getAndAddRelease(addedNs);
+            case REPLAY -> counters.counter(EngineCounter.WRITE_STALL_BY_REPLAY).getAndAddRelease(addedNs);
+            case SPACE -> counters.counter(EngineCounter.WRITE_STALL_BY_SPACE).getAndAddRelease(addedNs);
+            default -> {
+                return;
+            }
+        }
+        stalls.tick(addedNs, stallReason, nowNs);
+    }
+
+    private void set(final EngineCounter counter, final long value) {
+        counters.counter(counter).setRelease(value);
+    }
+}

@@ -1,0 +1,69 @@
+package io.cairn.engine.node.events;
+
+import io.cairn.snapshot.plan.Reason;
+import org.slf4j.event.Level;
+
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Reports for how long writes were held back, and the main reason: ten seconds after stalls begin, and then at most once a minute.
+ *
+ * <p>Owner: the monitor's thread.
+ */
+public final class StallWatch {
+    private static final long WINDOW_MIN_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
+    /** Stalls that take less of the time are only counted. */
+    private static final int PERCENT_MIN = 1;
+    private static final Reason[] REASONS = Reason.values();
+
+    private final EventLog log;
+    private final long[] byReasonNs = new long[REASONS.length];
+    private long totalNs;
+    private long beginNs;
+    private boolean hasReported;
+    private long reportedNs;
+
+    public StallWatch(final EventLog log) {
+        this.log = log;
+    }
+
+    /**
+     * @param stalledNs since the last call.
+     * @param nowNs     monotonic time.
+     */
+    public void tick(final long stalledNs, final Reason reason, final long nowNs) {
+        if (totalNs == 0) {
+            beginNs = nowNs - stalledNs;
+        }
+        totalNs += stalledNs;
+        byReasonNs[reason.ordinal()] += stalledNs;
+        final long windowNs = nowNs - beginNs;
+        if (windowNs < WINDOW_MIN_NS || hasReported && nowNs - reportedNs < INTERVAL_NS) {
+            return;
+        }
+        if (totalNs * 100 >= windowNs * PERCENT_MIN) {
+            report(windowNs);
+            hasReported = true;
+            reportedNs = nowNs;
+        }
+        totalNs = 0;
+        Arrays.fill(byReasonNs, 0);
+    }
+
+    private void report(final long windowNs) {
+        Reason main = REASONS[0];
+        for (final Reason reason : REASONS) {
+            main = byReasonNs[reason.ordinal()] > byReasonNs[main.ordinal()] ? reason : main;
+        }
+        final String text = "writes were held back for " + EventText.duration(totalNs) + " of the last " + EventText.duration(windowNs) +
+            (byReasonNs[main.ordinal()] == totalNs ? " because " : ", mostly because ") + main.text();
+        switch (main) {
+            case SPACE -> log.tell(EventTopic.WARNING, Level.WARN, text + "; delete data or free space");
+            case REPLAY -> log.tell(EventTopic.SNAPSHOT, Level.INFO, text + "; raise it to trade restart time for throughput");
+            case DIRTY -> log.tell(EventTopic.SNAPSHOT, Level.INFO, text + "; a larger state.cache.size or a faster disk takes more");
+            default -> log.tell(EventTopic.SNAPSHOT, Level.INFO, text);
+        }
+    }
+}
