@@ -459,7 +459,7 @@ public final class EngineMonitor implements AutoCloseable {
             if (snapshotReason != Reason.NONE) {
                 counters.counter(StorageMetrics.snapshotsBy(snapshotReason)).incrementRelease();
             }
-            snapshots.onTaken(durationNs, manifest, snapshotReason, upkeep.copiedBytes() - copiedBytesBefore);
+            snapshots.onTaken(durationNs, manifest, snapshotReason, upkeep.copiedBytes() - copiedBytesBefore, System.nanoTime());
         }
 
         @Override

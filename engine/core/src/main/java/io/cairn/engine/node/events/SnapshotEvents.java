@@ -4,11 +4,17 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.plan.Reason;
 import org.slf4j.event.Level;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * What the Snapshotter has to say, on its own thread.
  */
 public final class SnapshotEvents {
+    private static final long SPACE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
     private final EventLog log;
+    private boolean hasReportedSpace;
+    private long reportedSpaceNs;
 
     public SnapshotEvents(final EventLog log) {
         this.log = log;
@@ -19,12 +25,25 @@ public final class SnapshotEvents {
      *
      * @param durationNs  from the decision to the publication.
      * @param copiedBytes of live pages that it has copied from older files.
+     * @param nowNs       monotonic time.
      */
-    public void onTaken(final long durationNs, final SnapshotManifest manifest, final Reason reason, final long copiedBytes) {
+    public void onTaken(final long durationNs, final SnapshotManifest manifest, final Reason reason, final long copiedBytes, final long nowNs) {
         final double compression = (double)manifest.liveBytes() / Math.max(1, manifest.liveStoredBytes());
-        log.tell(EventTopic.SNAPSHOT, Level.INFO, "took " + (manifest.isIncremental() ? "an incremental" : "a") + " snapshot at entry " +
+        log.tell(EventTopic.SNAPSHOT, level(reason, nowNs), "took " + (manifest.isIncremental() ? "an incremental" : "a") + " snapshot at entry " +
             manifest.index() + ": " + EventText.bytes(manifest.lengthBytes()) + " in " + EventText.duration(durationNs) + " (" +
             EventText.bytes(copiedBytes) + " copied from older files, compression " + EventText.ratio(compression) + "), because " + reason.text());
+    }
+
+    /** A short volume can call for many small snapshots a second. */
+    Level level(final Reason reason, final long nowNs) {
+        if (reason == Reason.SPACE) {
+            if (hasReportedSpace && nowNs - reportedSpaceNs < SPACE_INTERVAL_NS) {
+                return Level.DEBUG;
+            }
+            hasReportedSpace = true;
+            reportedSpaceNs = nowNs;
+        }
+        return Level.INFO;
     }
 
     /**

@@ -3,6 +3,7 @@ package io.cairn.engine.node.events;
 import io.cairn.snapshot.plan.Reason;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.event.Level;
 
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +16,15 @@ final class StorageEventsTest {
     @BeforeEach
     void clear() {
         CollectedEvents.clear();
+    }
+
+    @Test
+    void shouldReportOneSnapshotASecondForAShortVolume() {
+        final SnapshotEvents events = new SnapshotEvents(EventLog.silent());
+        for (int tick = 0; tick < 30; tick++) {
+            assertEquals(tick % 10 == 0 ? Level.INFO : Level.DEBUG, events.level(Reason.SPACE, tick * TICK_NS));
+            assertEquals(Level.INFO, events.level(Reason.ON_DEMAND, tick * TICK_NS));
+        }
     }
 
     @Test
