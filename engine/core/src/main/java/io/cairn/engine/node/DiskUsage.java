@@ -1,7 +1,5 @@
 package io.cairn.engine.node;
 
-import io.cairn.snapshot.directory.SnapshotNames;
-
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /**
  * Measures a node's directories as {@code du} does: whole blocks, a file with several names once, and symbolic links followed only at the top.
@@ -33,6 +32,8 @@ final class DiskUsage {
     /** Several times what a node has. It bounds the work in a directory that also holds other things. */
     private static final int ENTRIES_MAX = 50_000;
     private static final int ATTEMPTS = 3;
+    /** The name of a snapshot, without the suffix of one that is being written or removed. */
+    private static final Pattern PUBLISHED = Pattern.compile("\\d+-\\d+-\\d+");
     private static final Entry[] NO_ENTRIES = {};
 
     private final Entry[] roots;
@@ -159,7 +160,7 @@ final class DiskUsage {
                 children.add(child);
             } else if (!rootFiles.contains(files[i])) {
                 // A file is identified again, because another one may have been renamed over it.
-                children.add(new Entry(files[i], dir.depth + 1, dir == roots[0] && SnapshotNames.isSnapshot(files[i].getName())));
+                children.add(new Entry(files[i], dir.depth + 1, dir == roots[0] && PUBLISHED.matcher(files[i].getName()).matches()));
             }
         }
         dir.children = children.toArray(NO_ENTRIES);
