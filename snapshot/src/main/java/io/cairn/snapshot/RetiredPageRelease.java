@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.memory.NativeBlock;
 import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.format.PageFileWriter;
@@ -10,7 +11,7 @@ import io.cairn.snapshot.format.PageFileWriter;
  *
  * <p>Owner: the Snapshotter, while the snapshot's root is pinned.
  */
-final class RetiredPageRelease {
+final class RetiredPageRelease implements AutoCloseable {
     /** Each pass scans the page table, so there are only so many, and only where old versions are more than a small share of it. */
     private static final int PASSES_MAX = 32;
     private static final int SHARE_MIN = 16;
@@ -18,12 +19,13 @@ final class RetiredPageRelease {
     private final CachedPages cached;
     private final PageFileWriter pages;
     private final UnpublishedFile file;
+    private final NativeBlock records;
     private int passedPages;
 
     RetiredPageRelease(final CachedPages cached, final SnapshotBuild build) {
         this.cached = cached;
         pages = build.pages();
-        pages.keepRecords();
+        records = pages.keepRecords();
         file = new UnpublishedFile(build.name(), build::openPages);
     }
 
@@ -41,5 +43,10 @@ final class RetiredPageRelease {
             pages.forEachSynced((pageId, place, checksum) -> cached.onSynced(pageId, file, place, checksum));
             cached.evictRetired(pageId -> !pages.isAhead(pageId));
         }
+    }
+
+    @Override
+    public void close() {
+        records.close();
     }
 }

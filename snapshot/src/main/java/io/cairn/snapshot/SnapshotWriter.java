@@ -261,6 +261,7 @@ public final class SnapshotWriter {
                     retired.doWork();
                 }
                 if (written < 0) {
+                    CloseHelper.close(retired);
                     retired = null;
                     // A cache is told at the publication where the pages are, and must not be closed before.
                     if (!arena.memory().evicts()) {
@@ -421,6 +422,7 @@ public final class SnapshotWriter {
 
     private void release() {
         CloseHelper.quietClose(cleaning);
+        CloseHelper.close(retired);
         if (encoder != null) {
             encoder.close();
         }

@@ -125,14 +125,15 @@ public final class PageLocations {
 
     /** Takes the live pages of a chain, as the first thing. */
     synchronized void restore(final SnapshotChain chain) {
+        // No other thread knows the arena yet. If a file does not open, closing the arena frees the indexes so far.
         final List<RestoredFile> opened = new ArrayList<>();
+        restored = opened;
         for (final ChainElement element : chain.elements()) {
             final RestoredFile next = new RestoredFile(open(element), element.places());
             next.file.pages = next.places.count();
             opened.add(next);
         }
         extents = new Extent[(chain.live().pageCount() >>> EXTENT_SHIFT) + 1];
-        restored = opened;
     }
 
     private OpenFile open(final ChainElement element) {
@@ -208,6 +209,7 @@ public final class PageLocations {
     synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
         expandAll();
         if (file.open == null) {
+            PageDecoder.prepare();
             file.open = new OpenFile(file.snapshot, file.opener.get(), OpenFile.Kind.UNPUBLISHED);
             files.add(file.open);
         }

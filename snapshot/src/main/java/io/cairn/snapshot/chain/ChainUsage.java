@@ -72,7 +72,7 @@ public final class ChainUsage {
                     add(layout.name(), element.index());
                 }
                 if (element != null && i == 0) {
-                    count(element.index().live(), chain, findings);
+                    count(element.index().readLive(), chain, findings);
                 }
             }
             if (!findings.isEmpty()) {

@@ -79,9 +79,10 @@ public final class PageCheck {
 
     /** Pages that are live but not stored must be live in the base. */
     public static void checkInherited(final ChainElement element, final PageIndex base) {
-        final PageBitmap live = element.index().live();
+        final PageBitmap live = element.index().readLive();
+        final PageBitmap inherited = base.readLive();
         for (int page = live.next(0); page < live.pageCount(); page = live.next(page + 1)) {
-            if (!element.index().stored().contains(page) && !base.live().contains(page)) {
+            if (!element.index().stored().contains(page) && !inherited.contains(page)) {
                 element.findings().add(
                     PageIndex.FILE_NAME, PageHeader.LENGTH, page, "the page is live, not stored here, and not live in the base");
                 return;

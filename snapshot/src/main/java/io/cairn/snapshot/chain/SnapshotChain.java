@@ -28,7 +28,7 @@ public final class SnapshotChain implements AutoCloseable {
     public static SnapshotChain open(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts) {
         final SnapshotChain chain = openElements(io, snapshots, layouts);
         if (chain.isValid()) {
-            chain.assign(chain.elements.get(0).index().live());
+            chain.assign(chain.elements.get(0).index().readLive());
         }
         return chain;
     }

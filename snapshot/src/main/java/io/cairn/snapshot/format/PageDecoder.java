@@ -7,7 +7,6 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
@@ -15,18 +14,34 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * buffers serve any number of threads.
  */
 public final class PageDecoder {
-    private static final int BUFFERS = 16;
+    /** Beyond these, a buffer is mapped for one page and stays until a garbage collection. */
+    private static final int BUFFERS = Math.max(64, 4 * Runtime.getRuntime().availableProcessors());
+    /** Slots have a cache line each, and each thread begins at its own. */
+    private static final int STRIDE = 16;
     private static final int SIZE = PageDescriptor.PAGE_SIZE_MAX;
+    /** An LZ4 block with every kind of step: a literal, a match, and the closing literals. */
+    private static final byte[] LZ4_SAMPLE = {0x1F, 0, 1, 0, 32, 0x50, 0, 0, 0, 0, 0};
     /** Each holds a record, then a page. */
-    private static final AtomicReferenceArray<ByteBuffer> FREE = new AtomicReferenceArray<>(BUFFERS);
+    private static final AtomicReferenceArray<ByteBuffer> FREE = new AtomicReferenceArray<>(BUFFERS * STRIDE);
+
+    private static volatile boolean isPrepared;
 
     private PageDecoder() {
     }
 
-    /** Loads the codec now, so that a page miss on a nearly full stack does not have to. */
+    /** Runs each codec once. A page miss on a nearly full stack could overflow it in a static initializer, which would disable the codec for good. */
     public static void prepare() {
-        Objects.requireNonNull(Lz4.DECOMPRESSOR);
-        giveBack(take());
+        if (isPrepared) {
+            return;
+        }
+        final int pageSize = PageDescriptor.PAGE_SIZE_MIN;
+        final ByteBuffer memory = ByteBuffer.allocateDirect(2 * pageSize);
+        final long page = BufferUtil.address(memory);
+        memory.put(pageSize, LZ4_SAMPLE);
+        decode(PageRecord.LZ4, page + pageSize, LZ4_SAMPLE.length, page, pageSize);
+        decode(PageRecord.PACKED, page + pageSize, 0, page, pageSize);
+        BufferUtil.free(memory);
+        isPrepared = true;
     }
 
     /**
@@ -85,9 +100,9 @@ public final class PageDecoder {
     }
 
     private static ByteBuffer take() {
-        for (int i = 0; i < BUFFERS; i++) {
-            final ByteBuffer buffer = FREE.get(i);
-            if (buffer != null && FREE.compareAndSet(i, buffer, null)) {
+        for (int i = 0, slot = firstSlot(); i < BUFFERS; i++, slot = nextSlot(slot)) {
+            final ByteBuffer buffer = FREE.get(slot);
+            if (buffer != null && FREE.compareAndSet(slot, buffer, null)) {
                 return buffer;
             }
         }
@@ -95,10 +110,19 @@ public final class PageDecoder {
     }
 
     private static void giveBack(final ByteBuffer buffer) {
-        for (int i = 0; i < BUFFERS; i++) {
-            if (FREE.get(i) == null && FREE.compareAndSet(i, null, buffer)) {
+        for (int i = 0, slot = firstSlot(); i < BUFFERS; i++, slot = nextSlot(slot)) {
+            if (FREE.get(slot) == null && FREE.compareAndSet(slot, null, buffer)) {
                 return;
             }
         }
+    }
+
+    @SuppressWarnings("deprecation") // threadId() needs JDK 19.
+    private static int firstSlot() {
+        return (int)(Thread.currentThread().getId() % BUFFERS) * STRIDE;
+    }
+
+    private static int nextSlot(final int slot) {
+        return slot + STRIDE == FREE.length() ? 0 : slot + STRIDE;
     }
 }

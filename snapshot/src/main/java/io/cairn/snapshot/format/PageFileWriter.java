@@ -1,9 +1,11 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.memory.NativeBlock;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
@@ -36,8 +38,8 @@ public final class PageFileWriter implements AutoCloseable {
     private int nextPage;
     private int writtenPages;
     private long position = PageFile.HEADER_LENGTH;
-    /** The checksum and the entry of each written page; null unless they are kept. */
-    private int[] records;
+    /** The checksum and the entry of each written page; null unless they are kept. Off the heap, whose budget for a page has no room for it. */
+    private NativeBlock records;
     private long unforcedBytes;
     private int syncedPages;
     private int syncedEndPage;
@@ -75,9 +77,14 @@ public final class PageFileWriter implements AutoCloseable {
         nextPage = stored.next(0);
     }
 
-    /** Keeps what {@link #forEachSynced} needs. Call it before the first slice. */
-    public void keepRecords() {
-        records = new int[2 * stored.cardinality()];
+    /**
+     * Keeps what {@link #forEachSynced} needs. Call it before the first slice.
+     *
+     * @return the memory, which the caller closes after the last slice and the last {@link #forEachSynced}.
+     */
+    public NativeBlock keepRecords() {
+        records = new NativeBlock((long)stored.cardinality() * Long.BYTES);
+        return records;
     }
 
     public boolean isComplete() {
@@ -129,8 +136,7 @@ public final class PageFileWriter implements AutoCloseable {
             indexWriter.putInt(entry);
         }
         if (records != null) {
-            records[2 * writtenPages] = crc;
-            records[2 * writtenPages + 1] = entry;
+            UnsafeApi.putLong(records.address() + (long)writtenPages * Long.BYTES, (long)crc << Integer.SIZE | Integer.toUnsignedLong(entry));
         }
         writtenPages++;
         nextPage = stored.next(nextPage + 1);
@@ -193,8 +199,10 @@ public final class PageFileWriter implements AutoCloseable {
     public void forEachSynced(final PlaceConsumer consumer) {
         long next = PageFile.HEADER_LENGTH;
         for (int rank = 0, page = stored.next(0); rank < syncedPages; rank++, page = stored.next(page + 1)) {
-            final int entry = records[2 * rank + 1];
-            consumer.onPage(page, PageRecord.place(header.isDense() ? next : PageFile.position(page, header.pageSize()), entry), records[2 * rank]);
+            final long record = UnsafeApi.getLong(records.address() + (long)rank * Long.BYTES);
+            final int entry = (int)record;
+            final long place = PageRecord.place(header.isDense() ? next : PageFile.position(page, header.pageSize()), entry);
+            consumer.onPage(page, place, (int)(record >>> Integer.SIZE));
             next += PageRecord.length(entry);
         }
     }

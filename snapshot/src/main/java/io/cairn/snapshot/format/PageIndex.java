@@ -22,7 +22,6 @@ public final class PageIndex implements AutoCloseable {
     public static final String FILE_NAME = "pages.idx";
 
     private final CheckedBlocksReader reader;
-    private final PageBitmap live = new PageBitmap();
     private final PageBitmap stored = new PageBitmap();
     private final int checksumsOffset;
     private final PageHeader header;
@@ -87,24 +86,28 @@ public final class PageIndex implements AutoCloseable {
             }
         }
         final PageIndex index = new PageIndex(reader, checksumsOffset, header);
-        index.live.reset(header.pageCount());
+        final PageBitmap live = index.readLive();
         index.stored.reset(header.pageCount());
         for (int i = 0; i < words; i++) {
             final int offset = PageHeader.LENGTH + i * Long.BYTES;
-            index.live.word(i, reader.getLong(offset));
             index.stored.word(i, reader.getLong(header.isIncremental() ? offset + words * Long.BYTES : offset));
         }
-        if (!index.live.isTailClear() || !index.stored.isSubsetOf(index.live) || index.live.cardinality() != header.livePages() ||
+        if (!live.isTailClear() || !index.stored.isSubsetOf(live) || live.cardinality() != header.livePages() ||
             index.stored.cardinality() != header.storedPages() || !reader.isZeroFrom((int)end)) {
-            findings.add(FILE_NAME, PageHeader.LENGTH, -1, "its page sets are not the manifest's: " + index.live.cardinality() + " live and " +
+            findings.add(FILE_NAME, PageHeader.LENGTH, -1, "its page sets are not the manifest's: " + live.cardinality() + " live and " +
                 index.stored.cardinality() + " stored pages, or bytes after the last checksum that are not zero");
             return null;
         }
         return index;
     }
 
-    /** Pages reachable from the root. */
-    public PageBitmap live() {
+    /** Pages reachable from the root, in a new bitmap. It is not kept, because a chain needs it of its top only and may have many elements. */
+    public PageBitmap readLive() {
+        final PageBitmap live = new PageBitmap();
+        live.reset(header.pageCount());
+        for (int i = 0; i < PageBitmap.wordCount(header.pageCount()); i++) {
+            live.word(i, reader.getLong(PageHeader.LENGTH + i * Long.BYTES));
+        }
         return live;
     }
 

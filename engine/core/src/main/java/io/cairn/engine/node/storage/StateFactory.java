@@ -39,7 +39,7 @@ public final class StateFactory {
     private static final long BEYOND_BOUND_MIN = 1L << 30;
     /** Leaves some of the page ids to that reserve. */
     private static final long ADMITTED_PAGES_MAX = 15L << 27;
-    /** The tables take about 52 bytes for each page, half of that without a cache, and may have four fifths of the heap. */
+    /** The tables take about 48 bytes for each page, half of that without a cache, and may have three quarters of the heap. */
     private static final int HEAP_BYTES_PER_PAGE = 64;
     /** What an engine needs of the heap whatever its state. */
     private static final long HEAP_BASE_BYTES = 32L << 20;
