@@ -51,11 +51,12 @@ final class ChainUpkeep {
         final CleaningPace pace = measure(chain, index, needed, changedPages);
         final boolean isCheap = (pace.changedBytes + (isInMemory ? pace.otherBytes : 0)) * 100 >
             (pace.changedBytes + unchangedBytes) * context.incrementPercentMax();
+        final boolean isAffordable = unchangedBytes <= pace.copyBytesMax && (!isClosing || unchangedBytes <= stepBytes());
         if (formatVersion >= SnapshotLayout.RECORDS_VERSION) {
-            return context.chainMax() == 0 || isCheap && unchangedBytes <= pace.copyBytesMax;
+            return context.chainMax() == 0 || isCheap && isAffordable;
         }
-        return chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX) || unchangedBytes <= pace.copyBytesMax &&
-            (isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes()) && (!isClosing || unchangedBytes <= stepBytes()));
+        return chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX) ||
+            isAffordable && (isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes()));
     }
 
     /** What a snapshot copies besides its changed pages. */
