@@ -10,6 +10,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -29,6 +30,10 @@ final class FloorsTest {
 
     @ArchTest
     static final ArchRule DIRECTORIES_KNOW_THE_FORMAT = seesNothingBut("io.cairn.snapshot.directory", FORMAT);
+
+    @ArchTest
+    static final ArchRule THE_PLANNER_IS_PURE = classes().that().resideInAPackage("io.cairn.snapshot.plan")
+        .should().onlyDependOnClassesThat().resideInAnyPackage("io.cairn.snapshot.plan", "java.lang..", "java.util", "java.util.stream", "");
 
     @ArchTest
     static final ArchRule PROGRAMS_MEET_NO_INTERNAL_TYPE = methods()

@@ -14,10 +14,10 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 import static io.cairn.snapshot.StoreFixture.DIR;
+import static io.cairn.snapshot.StoreFixture.compact;
 import static io.cairn.snapshot.StoreFixture.context;
 import static io.cairn.snapshot.StoreFixture.drive;
 import static io.cairn.snapshot.StoreFixture.restore;
-import static io.cairn.snapshot.StoreFixture.settle;
 import static io.cairn.snapshot.StoreFixture.verifyAll;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -105,7 +105,7 @@ final class MachineFilesTest {
                 final SnapshotSource source = restore(store).source();
                 assertArrayEquals(bytes(150_000, 1), read(source, "1.sst"));
                 assertArrayEquals(bytes(10, 2), read(source, "extra"));
-                assertEquals(0, store.releasableIndex(), "an increment shares its base");
+                assertEquals(link ? 0 : 1, store.releasableIndex(), "linked files are shared; dead copies are worth cleaning away");
                 final SnapshotWriter full = store.begin(state.request(3).incremental(false));
                 drive(full);
                 assertEquals(2, store.releasableIndex());
@@ -115,8 +115,9 @@ final class MachineFilesTest {
     }
 
     @Test
-    void shouldCopyTheMachinesFilesWhenAChainIsMerged() {
+    void shouldCopyTheMachinesFilesWhenAChainIsCompacted() {
         try (SnapshotStore store = new SnapshotStore(context(io).conclude())) {
+            state.change(new SplittableRandom(1), 3000, 3000);
             for (int i = 1; i <= 2; i++) {
                 final int seed = i;
                 write(store, i, new Recorded(sink -> {
@@ -124,8 +125,9 @@ final class MachineFilesTest {
                     sink.write(new UnsafeBuffer(bytes(100_000, seed)), 0, 100_000);
                 }));
             }
-            settle(store);
-            assertEquals(1, store.mergedCount(), store::lastError);
+            assertTrue(store.newest().orElseThrow().isIncremental());
+            compact(store);
+            assertEquals(2, store.mergedCount());
             verifyAll(io);
             final LoadedSnapshot loaded = restore(store);
             assertFalse(loaded.manifest().isIncremental());

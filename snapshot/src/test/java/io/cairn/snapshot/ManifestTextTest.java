@@ -6,6 +6,8 @@ import io.cairn.snapshot.SnapshotManifest.SnapshotBase;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Checksums;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -18,8 +20,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class ManifestTextTest {
+    private static final String OLDEST = SnapshotNames.of(11000, 2, 1_600_000_000_000L);
+
     static SnapshotManifest manifest(final boolean incremental) {
+        return manifest(incremental, SnapshotManifest.FORMAT_VERSION);
+    }
+
+    private static SnapshotManifest manifest(final boolean incremental, final int format) {
         final SnapshotManifest.Builder builder = new SnapshotManifest.Builder();
+        builder.formatVersion = format;
+        builder.oldest = incremental && format >= 3 ? OLDEST : null;
+        builder.liveRecordBytes = 300_000_000;
         builder.index = 12345;
         builder.term = 3;
         builder.timestampMs = 1_700_000_000_100L;
@@ -37,16 +48,19 @@ final class ManifestTextTest {
         return builder.build();
     }
 
-    @Test
-    void shouldReadWhatItWrote() throws ManifestException {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void shouldReadWhatItWrote(final int format) throws ManifestException {
         for (final boolean incremental : new boolean[] {false, true}) {
-            final SnapshotManifest manifest = manifest(incremental);
+            final SnapshotManifest manifest = manifest(incremental, format);
             final byte[] bytes = ManifestText.render(manifest);
             final SnapshotManifest read = ManifestText.parse(bytes);
             assertArrayEquals(bytes, ManifestText.render(read));
             assertEquals(manifest.name(), read.name());
             assertEquals(manifest.pages(), read.pages());
             assertEquals(manifest.base(), read.base());
+            assertEquals(manifest.oldest(), read.oldest());
+            assertEquals(format == 3 ? 300_000_000 : 250_000 * 4096L, read.liveStoredBytes());
             assertEquals(manifest.files(), read.files());
             assertEquals(ManifestText.checksum(manifest), ManifestText.checksum(read));
             assertEquals("0000000000000012345-0000000003-1700000000123", read.name());
@@ -96,6 +110,7 @@ final class ManifestTextTest {
         final String base = SnapshotNames.of(12000, 3, 1_700_000_000_000L);
         for (final String other : List.of("../../elsewhere", "", "/etc", base + "/..", base + "\0", base.replace('-', '_'), "x".repeat(300))) {
             assertThrows(ManifestException.class, () -> ManifestText.parse(checksummed(text.replace("base=" + base, "base=" + other))), other);
+            assertThrows(ManifestException.class, () -> ManifestText.parse(checksummed(text.replace(OLDEST, other))), other);
         }
         for (final String line : List.of("\nindex=", "\nterm=", "\ncreated-ms=")) {
             assertThrows(ManifestException.class, () -> ManifestText.parse(checksummed(text.replace(line, line + "-"))), line);
@@ -105,10 +120,22 @@ final class ManifestTextTest {
     @Test
     void shouldSayThatItIsAnotherFormatWhenItIs() {
         final String text = new String(ManifestText.render(manifest(false)), StandardCharsets.US_ASCII);
-        final byte[] newer = checksummed(text.replace("format=2", "format=3"));
+        final byte[] newer = checksummed(text.replace("format=3", "format=4"));
         final ManifestException e = assertThrows(ManifestException.class, () -> ManifestText.parse(newer));
         assertTrue(e.isOfAnotherFormat());
-        assertTrue(e.getMessage().contains("format version 3, this program knows 2"), e.getMessage());
+        assertTrue(e.getMessage().contains("format version 4, this program knows 3"), e.getMessage());
+    }
+
+    @Test
+    void shouldRefuseTheLinesOfAnotherFormat() {
+        final String two = new String(ManifestText.render(manifest(true, 2)), StandardCharsets.US_ASCII);
+        final String three = new String(ManifestText.render(manifest(true, 3)), StandardCharsets.US_ASCII);
+        final List<String> texts = List.of(
+            two.replace("format=2", "format=3"), three.replace("format=3", "format=2"), three.replace("oldest=" + OLDEST + "\n", ""),
+            three.replace("files=3", "replaces=" + OLDEST + "\nreplaces-checksum=00000001\nfiles=3"));
+        for (final String text : texts) {
+            assertThrows(ManifestException.class, () -> ManifestText.parse(checksummed(text)), text);
+        }
     }
 
     static byte[] checksummed(final String text) {

@@ -53,7 +53,7 @@ class PageCacheTest {
     private final PageCache cache = new PageCache(64 * PAGE_SIZE, PAGE_SIZE);
 
     @Test
-    void shouldEqualAStateInMemoryThroughEvictionMergesDropsAndRestarts() {
+    void shouldEqualAStateInMemoryThroughEvictionCleaningDropsAndRestarts() {
         final SplittableRandom choices = new SplittableRandom(1);
         SnapshotStore store = new SnapshotStore(context(io).conclude());
         TestState state = blank(cache);
@@ -416,7 +416,7 @@ class PageCacheTest {
     }
 
     @Test
-    void shouldNotMovePagesOfAnUnpublishedSnapshotToTheMergeOfItsBase() {
+    void shouldNotMovePagesOfAnUnpublishedSnapshotToTheCompactionOfItsBase() {
         final PageCache roomy = new PageCache(64 << 20, PAGE_SIZE);
         try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(roomy)) {
             for (int index = 1; index <= 2; index++) {
@@ -425,8 +425,10 @@ class PageCacheTest {
                 state.tables().forgetNewest();
             }
             store.upkeep().compact(2);
-            store.removeExpendable();
-            assertTrue(store.upkeep().isRewriting());
+            // The cache learns of the step only in the next duty cycle, when the snapshot is under way.
+            for (int i = 0; i < 1_000 && store.mergedCount() == 0; i++) {
+                store.doWork(0);
+            }
             state.change(new SplittableRandom(3), 4_000, KEYS);
             final long digest = state.digest();
             final SnapshotWriter writer = store.begin(state.request(3).incremental(true));

@@ -68,12 +68,6 @@ final class PassingErrorTest {
         return DIR.resolve(manifest.name()).resolve("pages.dat");
     }
 
-    private void flip(final SnapshotManifest manifest) {
-        for (int offset = 4096 + 77; offset < io.sizeOf(pages(manifest)); offset += TestState.PAGE_SIZE) {
-            io.damage(pages(manifest), offset, (byte)~io.byteAt(pages(manifest), offset));
-        }
-    }
-
     private void assertRestores(final SnapshotManifest manifest) {
         final LoadedSnapshot loaded = StoreFixture.restore(store);
         try (TestState restored = new TestState(loaded.tables())) {
@@ -195,7 +189,7 @@ final class PassingErrorTest {
     void shouldKeepTheNamesOfTheLastChainUntilItIsReplaced() {
         final SnapshotManifest full = snapshot(1, false);
         final SnapshotManifest increment = snapshot(2, true);
-        flip(full);
+        StoreFixture.damagePages(io, full);
         try (SnapshotStore other = open()) {
             assertTrue(other.restoreNewest(TestState::newArena).loaded().isEmpty());
         }
@@ -215,7 +209,7 @@ final class PassingErrorTest {
         final SnapshotManifest foreign = snapshot(3, false);
         final SnapshotManifest full = snapshot(4, false);
         final SnapshotManifest increment = snapshot(5, true);
-        flip(damaged);
+        StoreFixture.damagePages(io, damaged);
         store.close();
         io.list(DIR).forEach(name -> io.rename(DIR.resolve(name), DIR.resolve(name + SnapshotNames.DAMAGED)));
 
@@ -228,24 +222,24 @@ final class PassingErrorTest {
     }
 
     @Test
-    void shouldReportAFailedMergeAndKeepItsChain() {
+    void shouldReportAFailedCompactionAndKeepItsChain() {
         snapshot(1, false);
         final SnapshotManifest newest = snapshot(2, true);
         store.upkeep().compact(2);
         fail(SimulatedOperation.OPEN);
         settle(store);
         assertEquals(1, store.damage().failedMergeCount());
-        assertTrue(errors.get(0).contains("could not be merged"), errors::toString);
+        assertTrue(errors.get(0).contains("could not be compacted"), errors::toString);
         assertEquals(List.of(), damage);
         io.faults(FaultPlan.NONE);
         assertRestores(newest);
     }
 
     @Test
-    void shouldReportDamageThatAMergeFinds() {
+    void shouldReportDamageThatACompactionFinds() {
         final SnapshotManifest full = snapshot(1, false);
         snapshot(2, true);
-        flip(full);
+        StoreFixture.damagePages(io, full);
         store.upkeep().compact(2);
         settle(store);
         assertEquals(List.of(full.name()), damage.stream().map(SnapshotFinding::snapshot).toList());

@@ -51,11 +51,11 @@ final class SnapshotCatalogTest {
     }
 
     @Test
-    void shouldFallBackToTheChainWhenItWasMerged() {
+    void shouldFallBackToTheChainWhenItWasCompacted() {
         final SnapshotManifest full = add(10, 1, null);
         final SnapshotManifest increment = add(20, 2, full);
-        final SnapshotManifest merged = add(20, 3, null);
-        assertEquals(merged.name(), catalog.newest().name());
+        final SnapshotManifest compacted = add(20, 3, null);
+        assertEquals(compacted.name(), catalog.newest().name());
         assertEquals(increment.name(), catalog.fallback().name());
         assertEquals(List.of(), catalog.expendable(2, List.of()));
     }

@@ -106,7 +106,7 @@ final class SnapshotInstallerTest {
             sendAll(installer, full);
             assertEquals(0, read[0]);
             installer.complete();
-            final long pages = (long)full.pages().livePages() * full.pages().pageSize();
+            final long pages = full.liveStoredBytes();
             assertTrue(read[0] >= pages, () -> read[0] + " of " + pages);
             read[0] = 0;
             restore(store).tables().arena().close();

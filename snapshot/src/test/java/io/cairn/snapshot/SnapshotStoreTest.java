@@ -5,12 +5,16 @@ import io.cairn.snapshot.directory.DirectoryTree;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageIndex;
+import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -20,6 +24,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 import static io.cairn.snapshot.StoreFixture.DIR;
+import static io.cairn.snapshot.StoreFixture.chain;
+import static io.cairn.snapshot.StoreFixture.compact;
 import static io.cairn.snapshot.StoreFixture.context;
 import static io.cairn.snapshot.StoreFixture.drive;
 import static io.cairn.snapshot.StoreFixture.indexes;
@@ -152,9 +158,10 @@ final class SnapshotStoreTest {
         }
     }
 
-    @Test
-    void shouldWriteAFullOneWhenTheChainIsFullOrMostPagesChangedOrThereIsNoBase() {
-        try (TestState state = new TestState();
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldBoundTheChainAndWriteAFullOneWhenMostPagesChangedOrThereIsNoBase(final int format) {
+        try (TestState state = new TestState().formatVersionMax(format);
             SnapshotStore store = new SnapshotStore(context(io).chainMax(2).incrementPercentMax(50).conclude())) {
             state.change(random, 5000, 3000);
             assertFalse(take(store, state, 1, true).isIncremental());
@@ -163,7 +170,8 @@ final class SnapshotStoreTest {
                 assertTrue(take(store, state, i, true).isIncremental());
             }
             state.change(random, 2, 3000);
-            assertFalse(take(store, state, 4, true).isIncremental(), "the chain is full");
+            assertEquals(format == 3, take(store, state, 4, true).isIncremental(), "only format 2 needs a full one to shorten its chain");
+            assertEquals(format == 3 ? 3 : 1, chain(store).size());
             state.change(random, 20_000, 3000);
             assertFalse(take(store, state, 5, true).isIncremental(), "most pages changed");
             state.change(random, 2, 3000);
@@ -175,11 +183,12 @@ final class SnapshotStoreTest {
         }
     }
 
-    @Test
-    void shouldMergeAChainFromItsFilesAndRestoreTheSame() {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldCompactAChainFromItsFilesAndRestoreTheSame(final int format) {
         final SnapshotContext context = context(io).verifyStructure(true).conclude();
         final long digest;
-        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context)) {
+        try (TestState state = new TestState().formatVersionMax(format); SnapshotStore store = new SnapshotStore(context)) {
             state.change(random, 3000, 1000);
             take(store, state, 10, true);
             for (int i = 2; i <= 4; i++) {
@@ -187,10 +196,11 @@ final class SnapshotStoreTest {
                 take(store, state, 10 * i, true);
             }
             digest = state.digest();
-            settle(store);
-            assertEquals(1, store.mergedCount(), store.lastError());
+            compact(store);
+            assertEquals(2, store.mergedCount(), "the newest and its fallback");
+            assertEquals(List.of(format, format), store.listWithParts().stream().map(SnapshotManifest::formatVersion).toList());
             assertFalse(store.newest().orElseThrow().isIncremental());
-            assertEquals(40, store.releasableIndex(), "the chain is what the merged one falls back to");
+            assertEquals(40, store.releasableIndex());
             verifyAll(io);
             state.change(random, 50, 1000);
             final SnapshotManifest next = take(store, state, 50, true);
@@ -225,30 +235,32 @@ final class SnapshotStoreTest {
         }
     }
 
-    /** Increments share their base: the log must reach back to what is left when that is damaged, however many were built on it since. */
-    @Test
-    void shouldKeepTheLogBehindWhatIsLeftWhenTheBaseOfAChainIsDamaged() {
-        final SnapshotContext context = context(io).chainMax(3).conclude();
-        final SnapshotManifest base;
+    /** The log must reach back to what is left when any element of the newest chain is damaged, however many were built on it since. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldKeepTheLogBehindWhatIsLeftWhenAnElementOfAChainIsDamaged(final int format) {
+        final List<SnapshotManifest> elements;
         final long releasable;
-        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context)) {
+        try (TestState state = new TestState().formatVersionMax(format);
+            SnapshotStore store = new SnapshotStore(context(io).chainMax(format == 2 ? 3 : 8).conclude())) {
             state.change(random, 3000, 1000);
-            final List<SnapshotManifest> taken = new ArrayList<>();
             for (int i = 1; i <= 8; i++) {
-                state.change(random, 5, 1000);
-                taken.add(take(store, state, 10 * i, true));
+                state.change(random, 200, 1000);
+                take(store, state, 10 * i, true);
                 settle(store);
             }
-            base = taken.get(4);
-            assertFalse(base.isIncremental());
+            elements = chain(store);
             releasable = store.releasableIndex();
-            assertEquals(40, releasable, "chainMax + 1 snapshots back");
         }
-        io.damageByLoss(DIR.resolve(base.name()).resolve("MANIFEST"));
-        try (SnapshotStore again = new SnapshotStore(context)) {
-            final LoadedSnapshot loaded = again.restoreNewest(TestState::newArena).loaded().orElseThrow();
-            assertEquals(releasable, loaded.manifest().index());
-            loaded.tables().arena().close();
+        assertTrue(releasable > 0 && elements.size() > 1, () -> releasable + " for " + elements);
+        for (final SnapshotManifest element : elements) {
+            try (SimulatedStorageIo disk = io.afterProcessCrash()) {
+                disk.damageByLoss(DIR.resolve(element.name()).resolve("MANIFEST"));
+                try (SnapshotStore again = new SnapshotStore(context(disk).conclude())) {
+                    restoreAt(again, element.index() - 10);
+                    assertTrue(again.newestIndex() >= releasable);
+                }
+            }
         }
     }
 
@@ -276,7 +288,8 @@ final class SnapshotStoreTest {
         final Path file = DIR.resolve(damaged.name()).resolve("pages.dat");
         final int offset;
         try (PageIndex index = PageIndex.load(io, file.getParent(), damaged.layout(), new Findings(damaged.name()))) {
-            offset = 4096 + 256 * index.stored().rank(damaged.pages().catalogRoot()) + 77;
+            final int rank = index.stored().rank(damaged.pages().catalogRoot());
+            offset = (int)(PageFile.HEADER_LENGTH + index.lengthBytes(0, rank)) + PageRecord.length(index.entry(rank)) / 2;
         }
         io.damage(file, offset, (byte)(io.byteAt(file, offset) ^ 8));
         try (SnapshotStore store = open()) {
@@ -566,7 +579,7 @@ final class SnapshotStoreTest {
     }
 
     @Test
-    void shouldFailTheMergeAndGoOnWhenTheChainIsDamaged() {
+    void shouldFailTheCompactionAndGoOnWhenTheChainIsDamaged() {
         try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             state.change(random, 1000, 300);
             final SnapshotManifest first = take(store, state, 1, false);
@@ -574,11 +587,8 @@ final class SnapshotStoreTest {
             take(store, state, 2, true);
             state.change(random, 10, 300);
             take(store, state, 3, true);
-            final Path file = DIR.resolve(first.name()).resolve("pages.dat");
-            for (int page = 0; page < first.pages().pageCount(); page++) {
-                final int offset = 4096 + 256 * page + 100;
-                io.damage(file, offset, (byte)~io.byteAt(file, offset));
-            }
+            StoreFixture.damagePages(io, first);
+            store.upkeep().compact(3);
             settle(store);
             assertEquals(1, store.errorCount());
             assertTrue(store.lastError().contains("pages.dat"), store.lastError());

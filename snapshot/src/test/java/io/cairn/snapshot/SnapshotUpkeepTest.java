@@ -6,6 +6,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 import static io.cairn.snapshot.StoreFixture.DIR;
+import static io.cairn.snapshot.StoreFixture.chain;
+import static io.cairn.snapshot.StoreFixture.compact;
 import static io.cairn.snapshot.StoreFixture.context;
 import static io.cairn.snapshot.StoreFixture.restore;
 import static io.cairn.snapshot.StoreFixture.settle;
@@ -79,23 +82,24 @@ class SnapshotUpkeepTest {
         }
     }
 
-    /** Leaves a merged snapshot of index 3, and an increment of index 4 that was built on the chain meanwhile. */
-    private SnapshotManifest mergeBesideAnIncrement(final SnapshotStore store) {
+    /** Leaves a compaction of index 3 whose first step is published, and whose second one is in progress. */
+    private void beginCompaction(final SnapshotStore store) {
         append(2000);
         for (int index = 1; index <= 3; index++) {
             overwrite(5);
             take(store, state, index, true);
         }
-        store.removeExpendable();
-        assertTrue(store.upkeep().isRewriting());
-        overwrite(5);
-        final SnapshotManifest top = take(store, state, 4, true);
-        settle(store);
-        return top;
+        store.upkeep().compact(3);
+        for (int i = 0; i < 1_000 && (store.mergedCount() == 0 || !store.upkeep().isRewriting()); i++) {
+            store.doWork(i);
+        }
+        assertTrue(store.upkeep().isRewriting() && store.newest().orElseThrow().isIncremental());
     }
 
-    @Test
-    void shouldNotRewriteALargeStateWhileClosing() {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldNotRewriteALargeStateWhileClosing(final int format) {
+        state.formatVersionMax(format);
         try (SnapshotStore store = new SnapshotStore(large().incrementPercentMax(10).conclude())) {
             append(20_000);
             take(store, state, 1, true);
@@ -111,13 +115,21 @@ class SnapshotUpkeepTest {
     }
 
     @Test
-    void shouldContinueAMergedSnapshotWithAnIncrementThatWasWrittenMeanwhile() {
-        try (SnapshotStore store = new SnapshotStore(context(io).fallback(false).conclude())) {
-            final SnapshotManifest top = mergeBesideAnIncrement(store);
-            assertEquals(List.of(3L, 4L), store.list().stream().map(SnapshotManifest::index).toList());
-            assertFalse(io.exists(DIR.resolve(top.base().orElseThrow().name())));
+    void shouldContinueACompactionWithTheSnapshotsThatAreWrittenMeanwhile() {
+        try (SnapshotStore store = new SnapshotStore(large().fallback(false).conclude())) {
+            beginCompaction(store);
+            final long copiedBytes = store.upkeep().copiedBytes();
+            overwrite(5);
+            take(store, state, 4, true);
+            assertFalse(store.upkeep().isRewriting());
+            assertTrue(store.upkeep().copiedBytes() > copiedBytes, "the snapshot takes the step that it has cancelled");
+            settle(store);
+
+            assertTrue(store.upkeep().isCompacted());
+            assertTrue(store.listWithParts().stream().allMatch(each -> each.index() >= 3), store.listWithParts()::toString);
+            assertEquals(chain(store).stream().map(SnapshotManifest::name).toList(), io.list(DIR));
             assertEquals(4, store.releasableIndex());
-            assertEquals(List.of(), new SnapshotVerifier(io).verifyChain(DIR, top.name(), new HashMap<>()));
+            assertEquals(List.of(), new SnapshotVerifier(io).verifyChain(DIR, store.newest().orElseThrow().name(), new HashMap<>()));
         }
         assertRestores(DIR);
         new SnapshotCopy(io, DIR, Path.of("/backup")).run(null);
@@ -125,38 +137,44 @@ class SnapshotUpkeepTest {
     }
 
     @Test
-    void shouldReturnToTheOldChainWhenTheMergedSnapshotIsDamaged() {
-        try (SnapshotStore store = new SnapshotStore(context(io).conclude())) {
-            mergeBesideAnIncrement(store);
+    void shouldReturnToTheOldChainWhenAStepOfACompactionIsDamaged() {
+        try (SnapshotStore store = new SnapshotStore(large().conclude())) {
+            beginCompaction(store);
+            final SnapshotManifest step = store.newest().orElseThrow();
+            io.damage(DIR.resolve(step.name()).resolve("pages.idx"), 10, (byte)99);
+            assertEquals(1, store.verify(step).size());
+            assertEquals(step.base().orElseThrow().name(), store.newest().orElseThrow().name());
+            assertRestores(DIR);
+            compact(store);
             assertEquals(3, store.releasableIndex());
-            final SnapshotManifest merged = store.list().get(3);
-            io.damage(DIR.resolve(merged.name()).resolve("pages.idx"), 10, (byte)99);
-            assertEquals(1, store.verify(merged).size());
-            assertEquals(4, store.newestIndex());
         }
         assertRestores(DIR);
     }
 
-    @Test
-    void shouldWriteFormatOneWhileThePagesAreRestrictedToIt() {
-        try (TestState old = TestState.ofFormatOne(); SnapshotStore store = new SnapshotStore(context(io).conclude())) {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldWriteFormatOneWhileThePagesAreRestrictedToIt(final int format) {
+        try (TestState old = TestState.ofFormatOne().formatVersionMax(format);
+            SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             old.change(random, 1000, 300);
             take(store, old, 1, true);
             old.change(random, 10, 300);
             take(store, old, 2, true);
-            settle(store);
-            assertEquals(1, store.mergedCount());
-            assertEquals(List.of(1, 1, 1), store.list().stream().map(SnapshotManifest::formatVersion).toList());
-            final SnapshotManifest merged = store.newest().orElseThrow();
-            assertEquals(null, merged.replaced());
-            assertEquals(4096 + merged.pages().pageCount() * 256L, merged.files().get(0).lengthBytes());
+            assertEquals(1, store.newest().orElseThrow().formatVersion());
+            compact(store);
+            assertEquals(List.of(1, 1), store.list().stream().map(SnapshotManifest::formatVersion).toList());
+            final SnapshotManifest compacted = store.newest().orElseThrow();
+            assertEquals(null, compacted.replaced());
+            assertEquals(4096 + compacted.pages().pageCount() * 256L, compacted.files().get(0).lengthBytes());
 
             PageFormat.upgrade(old.tables().arena());
             old.change(random, 10, 300);
             final SnapshotManifest upgraded = take(store, old, 3, true);
             assertTrue(upgraded.isIncremental());
-            assertEquals(2, upgraded.formatVersion());
-            settle(store);
+            assertEquals(format, upgraded.formatVersion());
+            verifyAll(io);
+            compact(store);
+            assertEquals(List.of(format, format), store.listWithParts().stream().map(SnapshotManifest::formatVersion).toList());
             verifyAll(io);
             try (TestState restored = new TestState(restore(store).tables())) {
                 assertEquals(old.digest(), restored.digest());
@@ -170,32 +188,35 @@ class SnapshotUpkeepTest {
             for (int index = 1; index <= 60; index++) {
                 append(300);
                 assertEquals(index > 1, takeWithoutPause(store, index).isIncremental());
+                assertTrue(chain(store).size() <= 17, chain(store)::toString);
             }
             settle(store);
             final SnapshotManifest newest = store.newest().orElseThrow();
-            assertTrue(store.upkeep().writtenBytes() <= 4 * newest.liveBytes(), store.upkeep().writtenBytes() + " for " + newest.liveBytes());
-            try (SnapshotLease lease = store.lease(newest)) {
-                assertTrue(lease.manifests().size() <= 8, lease.manifests()::toString);
-            }
+            final long writtenBytes = store.upkeep().writtenBytes();
+            assertTrue(writtenBytes <= 3 * newest.liveStoredBytes(), writtenBytes + " for " + newest.liveStoredBytes());
             assertEquals(0, store.errorCount(), store::lastError);
         }
         verifyAll(io);
         assertRestores(DIR);
     }
 
-    @Test
-    void shouldNotMergeIncrementsShortlyBeforeTheWholeStateIsRewritten() {
-        try (SnapshotStore store = new SnapshotStore(large().conclude())) {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldCopyNothingUntilTheChainHoldsAsManyDeadBytesAsLiveOnes(final int format) {
+        state.formatVersionMax(format);
+        try (SnapshotStore store = new SnapshotStore(large().chainMax(64).conclude())) {
             append(4_000);
             final int livePages = take(store, state, 1, true).pages().livePages();
-            int increments = 0;
-            while (store.mergedCount() == 0 && increments < 16) {
+            double wasteRatio = 0;
+            for (int index = 2; store.upkeep().copiedBytes() == 0 && chain(store).size() == index - 1; index++) {
+                assertTrue(wasteRatio < 1.1, "waste of " + wasteRatio);
+                wasteRatio = (double)chain(store).stream().mapToLong(SnapshotManifest::contentBytes).sum() / store.liveStoredBytes() - 1;
                 overwrite(livePages / 18);
-                take(store, state, 2 + increments++, true);
+                take(store, state, index, true);
                 settle(store);
             }
-            assertTrue(increments > 8 && increments <= 12, increments + " increments");
-            assertFalse(store.newest().orElseThrow().isIncremental());
+            assertTrue(wasteRatio > 0.8, "waste of " + wasteRatio);
+            assertEquals(format == 3, store.newest().orElseThrow().isIncremental());
         }
     }
 
@@ -204,38 +225,41 @@ class SnapshotUpkeepTest {
     void shouldBoundWritesAndSpaceWhateverTheSizeOfTheState(final int keyCount) {
         try (SnapshotStore store = new SnapshotStore(large().chainMax(1000).conclude())) {
             append(keyCount);
-            final long liveBytes = take(store, state, 1, true).liveBytes();
-            long incrementBytes = 0;
-            for (int index = 2; incrementBytes < 4 * liveBytes; index++) {
+            final long liveBytes = take(store, state, 1, true).liveStoredBytes();
+            long changedBytes = 0;
+            for (int index = 2; changedBytes < 4 * liveBytes; index++) {
                 overwrite(100);
-                final SnapshotManifest manifest = takeWithoutPause(store, index);
-                assertTrue(manifest.isIncremental());
-                incrementBytes += manifest.pages().storedPages() * 256L;
-                assertTrue(store.list().stream().mapToLong(each -> each.pages().storedPages() * 256L).sum() <= 6.5 * liveBytes);
+                assertTrue(takeWithoutPause(store, index).isIncremental());
+                changedBytes = store.upkeep().writtenBytes() - store.upkeep().copiedBytes() - liveBytes;
+                final long allBytes = store.listWithParts().stream().mapToLong(SnapshotManifest::contentBytes).sum();
+                assertTrue(allBytes <= 5.5 * store.liveStoredBytes(), allBytes + " for " + store.liveStoredBytes());
             }
-            assertTrue(store.mergedCount() >= 2);
-            assertTrue(store.upkeep().writtenBytes() - liveBytes <= 2 * incrementBytes);
+            assertTrue(store.releasableIndex() > store.newestIndex() / 2, store.releasableIndex() + " of " + store.newestIndex());
+            assertTrue(store.upkeep().copiedBytes() <= changedBytes / 2, store.upkeep().copiedBytes() + " for " + changedBytes);
         }
         assertRestores(DIR);
     }
 
-    @Test
-    void shouldRewriteWhenTheFallbackKeepsAsMuchLogAsTheStateIsLarge() {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldRewriteWhenTheFallbackKeepsMuchMoreLogThanTheStateIsLarge(final int format) {
+        state.formatVersionMax(format);
         try (SnapshotStore store = new SnapshotStore(large().releasableLogBytes(index -> index * 1000).conclude())) {
             append(2000);
-            final long liveBytes = take(store, state, 1, true).liveBytes();
-            take(store, state, liveBytes / 2000, true);
+            final long entriesPerState = take(store, state, 1, true).liveStoredBytes() / 1000;
+            take(store, state, entriesPerState, true);
             settle(store);
             assertEquals(0, store.releasableIndex());
-            take(store, state, liveBytes / 500, true);
+            take(store, state, 4 * entriesPerState, true);
             settle(store);
-            assertEquals(liveBytes / 500, store.releasableIndex());
+            assertEquals(entriesPerState, store.releasableIndex());
         }
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void shouldKeepOnlyLivePagesAfterDeletes(final boolean isRequested) {
+    @CsvSource({"true, 2", "true, 3", "false, 2", "false, 3"})
+    void shouldKeepOnlyLivePagesAfterDeletes(final boolean isRequested, final int format) {
+        state.formatVersionMax(format);
         try (SnapshotStore store = new SnapshotStore(large().conclude())) {
             append(4000);
             take(store, state, 1, true);
@@ -243,12 +267,12 @@ class SnapshotUpkeepTest {
                 bytes.putLong(0, key, ByteOrder.BIG_ENDIAN);
                 state.tables().table("$a").remove(bytes, 0, 8);
             }
-            final long liveBytes = take(store, state, 2, true).liveBytes();
+            final long liveBytes = take(store, state, 2, true).liveStoredBytes();
             store.upkeep().idle(!isRequested);
             store.upkeep().compact(isRequested ? 2 : 0);
             settle(store);
             assertTrue(store.upkeep().isSettled() && store.upkeep().isCompacted());
-            assertEquals(List.of(4096 + liveBytes, 4096 + liveBytes), store.list().stream().map(each -> each.files().get(0).lengthBytes()).toList());
+            assertEquals(2 * liveBytes, store.listWithParts().stream().mapToLong(SnapshotManifest::contentBytes).sum());
             assertEquals(2, store.releasableIndex());
         }
         assertRestores(DIR);

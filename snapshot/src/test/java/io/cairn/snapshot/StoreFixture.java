@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.format.PageFile;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
@@ -44,6 +45,29 @@ final class StoreFixture {
             i++;
         }
         assertTrue(i < CYCLES_MAX, "background work never ends");
+    }
+
+    /** Compacts up to the newest snapshot and requires it to succeed. */
+    static void compact(final SnapshotStore store) {
+        store.upkeep().compact(store.newestIndex());
+        settle(store);
+        assertTrue(store.upkeep().isCompacted(), store::lastError);
+        store.upkeep().compact(0);
+    }
+
+    /** The newest snapshot and all that it needs, the oldest first. */
+    static List<SnapshotManifest> chain(final SnapshotStore store) {
+        try (SnapshotLease lease = store.lease(store.newest().orElseThrow())) {
+            return lease.manifests();
+        }
+    }
+
+    /** Damages every page record of a snapshot. */
+    static void damagePages(final SimulatedStorageIo io, final SnapshotManifest manifest) {
+        final Path file = DIR.resolve(manifest.name()).resolve(PageFile.FILE_NAME);
+        for (int offset = PageFile.HEADER_LENGTH; offset < io.sizeOf(file); offset += 16) {
+            io.damage(file, offset, (byte)~io.byteAt(file, offset));
+        }
     }
 
     static List<Long> indexes(final SnapshotStore store) {

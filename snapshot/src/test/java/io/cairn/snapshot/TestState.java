@@ -24,6 +24,7 @@ final class TestState implements AutoCloseable {
     private final UnsafeBuffer key = new UnsafeBuffer(ByteBuffer.allocateDirect(8));
     private final UnsafeBuffer value = new UnsafeBuffer(ByteBuffer.allocateDirect(2048));
     private final Tables tables;
+    private int formatVersionMax = SnapshotManifest.FORMAT_VERSION;
 
     /** A blank one. */
     TestState() {
@@ -49,6 +50,12 @@ final class TestState implements AutoCloseable {
 
     static PageArena newArena(final int pageSize, final int pageCount) {
         return new PageArena(new Extents(), pageSize, EXTENT_PAGES, PAGES_MAX);
+    }
+
+    /** The newest snapshot format of its requests. */
+    TestState formatVersionMax(final int value) {
+        formatVersionMax = value;
+        return this;
     }
 
     Tables tables() {
@@ -92,7 +99,7 @@ final class TestState implements AutoCloseable {
 
     SnapshotRequest request(final long index) {
         return new SnapshotRequest(index, 1, 1000 + index).pages(tables, freeze()).createdMs(5000 + index).walChain((int)index * 31)
-            .configuration(new byte[] {1, 2, (byte)index});
+            .configuration(new byte[] {1, 2, (byte)index}).formatVersionMax(formatVersionMax);
     }
 
     @Override

@@ -7,7 +7,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,13 +15,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 
+import static io.cairn.snapshot.StoreFixture.compact;
 import static io.cairn.snapshot.StoreFixture.restore;
 import static io.cairn.snapshot.StoreFixture.settle;
 import static io.cairn.snapshot.StoreFixture.take;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Snapshots and merges of a state that exceeds the memory, on the real file system. They bypass its cache where their pages are aligned. */
+/** Snapshots and compactions of a state that exceeds the memory, on the real file system. They bypass its cache where their pages are aligned. */
 final class UncachedFilesTest {
     private static final int KEYS = 8000;
 
@@ -31,12 +32,12 @@ final class UncachedFilesTest {
     private Path dir;
 
     @ParameterizedTest
-    @ValueSource(ints = {256, 4096, 32_768})
-    void shouldMergeAChainIntoTheSameState(final int pageSize) {
-        try (TestState state = newState(pageSize)) {
+    @CsvSource({"256, 3", "4096, 3", "32768, 3", "4096, 2"})
+    void shouldCompactAChainIntoTheSameState(final int pageSize, final int format) {
+        try (TestState state = newState(pageSize).formatVersionMax(format)) {
             try (SnapshotStore store = newStore()) {
                 takeChain(store, state);
-                settle(store);
+                compact(store);
 
                 assertEquals(1, store.list().size());
                 assertTrue(store.list().get(0).base().isEmpty());
@@ -48,7 +49,7 @@ final class UncachedFilesTest {
     }
 
     @Test
-    void shouldNotMergeADamagedPage() throws IOException {
+    void shouldNotCopyADamagedPage() throws IOException {
         try (TestState state = newState(4096); SnapshotStore store = newStore()) {
             final SnapshotManifest top = takeChain(store, state);
             final Path file = dir.resolve(top.name()).resolve(PageFile.FILE_NAME);
@@ -56,6 +57,7 @@ final class UncachedFilesTest {
             bytes[bytes.length - 1] ^= 1;
             Files.write(file, bytes);
 
+            store.upkeep().compact(3);
             settle(store);
 
             assertEquals(1, store.damage().damagedCount());

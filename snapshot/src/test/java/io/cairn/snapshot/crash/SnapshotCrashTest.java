@@ -1,14 +1,18 @@
 package io.cairn.snapshot.crash;
 
+import io.cairn.snapshot.crash.SnapshotRun.Step;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import java.util.Set;
 import java.util.stream.LongStream;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Every operation of the snapshot store, crashed at every operation of the disk.
@@ -21,7 +25,7 @@ final class SnapshotCrashTest {
 
     @Test
     void shouldRestoreWhatWasPublishedWhenPowerFailsAmidFullSnapshots() {
-        final SnapshotRun run = new SnapshotRun("full", 1, 2, 0, 0);
+        final SnapshotRun run = new SnapshotRun("full", 1, 2, 0, 3);
         for (int i = 0; i < 4; i++) {
             run.change(30).take(false).work();
         }
@@ -30,45 +34,41 @@ final class SnapshotCrashTest {
 
     @Test
     @Tag("full")
-    void shouldRestoreWhatWasPublishedWhenPowerFailsAmidIncrements() {
-        final SnapshotRun run = new SnapshotRun("increments", 2, 2, 3, 0);
-        for (int i = 0; i < 7; i++) {
+    void shouldRestoreWhatWasPublishedWhenPowerFailsAmidFormatTwoAndItsUpgrade() {
+        final SnapshotRun run = new SnapshotRun("upgrade", 2, 2, 3, 2);
+        for (int i = 0; i < 6; i++) {
             run.change(6).take(true).work();
         }
-        run.crash(true).change(10).take(true).crash(false).change(5).take(true).work().close();
+        run.crash(true).format(3).change(10).take(true).crash(false).change(5).take(true).work().close();
     }
 
     @Test
     @Tag("full")
-    void shouldRestoreWhatWasPublishedWhenPowerFailsAmidAMerge() {
-        final SnapshotRun run = new SnapshotRun("merge", 3, 2, 8, 2);
-        for (int i = 0; i < 8; i++) {
-            run.change(6).take(true).work();
+    void shouldRestoreWhatWasPublishedWhenPowerFailsAmidCleaning() {
+        final SnapshotRun run = new SnapshotRun("cleaning", 32, 2, 3, 3, 200).take(false);
+        for (int i = 0; i < 20 && run.reached().size() < 3; i++) {
+            run.change(3).take(true).work();
         }
-        assertNotEquals(0, run.store().mergedCount());
-        assertNotEquals(0, run.store().removedCount());
+        assertEquals(Set.of(Step.PARTIAL_CLEANING, Step.PART, Step.ABSORPTION), run.reached());
+        assertNotEquals(0, run.store().releasableIndex());
         run.crash(true).change(10).take(true).work().close();
     }
 
     @Test
     @Tag("full")
-    void shouldRestoreWhatWasPublishedWhenPowerFailsAmidAMergeBesideIncrements() {
-        final SnapshotRun run = new SnapshotRun("beside", 5, 2, 8, 2).change(5).take(true);
-        for (int i = 0; i < 7; i++) {
-            run.change(6).takeBesideMerge();
-            if (i % 3 == 2) {
-                run.work();
-            }
-        }
-        assertNotEquals(0, run.store().mergedCount());
-        assertNotEquals(0, run.store().removedCount());
+    void shouldRestoreWhatWasPublishedWhenPowerFailsAmidACompactionThatSnapshotsInterrupt() {
+        final SnapshotRun run = new SnapshotRun("compaction", 5, 2, 8, 3, 300).take(true).change(2).take(true).compact(3);
+        assertTrue(run.store().upkeep().isRewriting());
+        run.change(3).take(true).work();
+        assertTrue(run.store().upkeep().isCompacted());
+        assertTrue(run.reached().containsAll(Set.of(Step.COMPACTION_STEP, Step.PART)), run.reached()::toString);
         run.crash(true).change(10).take(true).work().close();
     }
 
     @Test
     @Tag("full")
     void shouldLeaveNothingWhenASnapshotIsCancelled() {
-        final SnapshotRun run = new SnapshotRun("cancel", 4, 2, 8, 0).change(5).take(true);
+        final SnapshotRun run = new SnapshotRun("cancel", 4, 2, 8, 3).change(5).take(true);
         for (int steps = 0; steps < 8; steps++) {
             run.change(4).cancel(steps);
         }
@@ -79,13 +79,15 @@ final class SnapshotCrashTest {
     @MethodSource("seeds")
     @Tag("full")
     void shouldHoldThroughAnySequenceWhenPowerFails(final long seed) {
-        final SnapshotRun run = new SnapshotRun("anything", seed, 2 + (int)(seed % 2), (int)(seed % 5), (int)(seed % 3)).change(5).take(true);
+        final SnapshotRun run = new SnapshotRun("anything", seed, 2 + (int)(seed % 2), (int)(seed % 5), seed % 3 == 0 ? 2 : 3).change(5).take(true);
         for (int i = 0; i < 12; i++) {
             final int choice = run.random().nextInt(10);
             if (choice < 5) {
                 run.change(1 + run.random().nextInt(30)).take(run.random().nextInt(5) != 0);
-            } else if (choice < 8) {
+            } else if (choice < 7) {
                 run.work();
+            } else if (choice < 8) {
+                run.compact(run.random().nextInt(20));
             } else if (choice < 9) {
                 run.crash(run.random().nextBoolean());
             } else {

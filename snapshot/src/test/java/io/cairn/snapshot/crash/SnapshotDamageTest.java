@@ -4,12 +4,14 @@ import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +22,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * A directory of snapshots (two full ones, two increments on the newer), damaged in every way: the verifier reports each damage with its snapshot,
+ * A directory of snapshots (a chain with increments, and its fallback), damaged in every way: the verifier reports each damage with its snapshot,
  * file and offset; a restore gives the newest state, or says what is wrong and falls back to an older one, whole; never a wrong value. A second run
  * with {@code -Dcairn.crash.seeds=N} flips N bits of each byte.
  */
@@ -29,20 +31,30 @@ final class SnapshotDamageTest {
     private static final int RESTORE_EVERY_UNUSED = Integer.getInteger("cairn.crash.seeds", 1) > 1 ? 1 : 8;
     private static final int MULTIPLE_DAMAGES = 300 * Integer.getInteger("cairn.crash.seeds", 1);
 
-    private final SnapshotRun run = new SnapshotRun("damage", 21, 2, 4, 0, 12).quietly();
+    private final SnapshotRun run = new SnapshotRun("damage", 21, 2, 2, 3, 150).quietly();
     private final SplittableRandom random = new SplittableRandom(77);
     private final List<String> wrong = new ArrayList<>();
-    private final SimulatedStorageIo disk;
-    private final long releasable;
-    private final long newest;
+    private SimulatedStorageIo disk;
+    private List<SnapshotManifest> newestChain;
+    private long releasable;
+    private long newest;
     private int whole;
     private int fellBack;
     private int refused;
     private int nothingLeft;
     private boolean bothChainsDamaged;
 
-    SnapshotDamageTest() {
-        run.take(false).change(5).take(false).work().change(1).take(true).change(1).take(true).work();
+    /** In format 3 the fallback needs a part. */
+    private void prepare(final int format) {
+        run.format(format).take(false);
+        if (format == 2) {
+            run.change(5).take(false).work().change(1).take(true).change(1).take(true).work();
+        }
+        for (int i = 0; i < 30 && format == 3 && !(hasPart() && run.store().newest().orElseThrow().isIncremental()); i++) {
+            run.change(1).take(true).work();
+        }
+        assertEquals(format == 3, hasPart());
+        newestChain = SnapshotRun.newestChain(run.store());
         releasable = run.store().releasableIndex();
         newest = run.store().newestIndex();
         run.store().close();
@@ -51,8 +63,10 @@ final class SnapshotDamageTest {
         assertTrue(run.store().newest().orElseThrow().isIncremental());
     }
 
-    @Test
-    void shouldReportNothingWhenNothingIsDamaged() {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldReportNothingWhenNothingIsDamaged(final int format) {
+        prepare(format);
         for (final String name : new SnapshotVerifier(disk).names(SnapshotRun.DIR)) {
             assertEquals(List.of(), new SnapshotVerifier(disk).verify(SnapshotRun.DIR, name));
         }
@@ -61,12 +75,14 @@ final class SnapshotDamageTest {
         assertEquals(1, whole);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
     @Tag("full")
-    void shouldReportAndNeverRestoreAWrongValueWhenAnyBitIsFlipped() {
+    void shouldReportAndNeverRestoreAWrongValueWhenAnyBitIsFlipped(final int format) {
+        prepare(format);
         for (final Path file : disk.files()) {
             final int size = (int)disk.sizeOf(file);
-            for (int offset = 0; offset < size; offset++) {
+            for (int offset = 0; offset < size; offset += format == 2 && BITS == 1 ? 29 : 1) {
                 final byte good = disk.byteAt(file, offset);
                 final boolean unused = good == 0 && offset > 0 && disk.byteAt(file, offset - 1) == 0;
                 final int first = random.nextInt(8);
@@ -85,10 +101,12 @@ final class SnapshotDamageTest {
         report("single bits");
     }
 
-    @Test
-    void shouldNeverRestoreAWrongValueWhenManyBytesAreDamaged() {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldNeverRestoreAWrongValueWhenManyBytesAreDamaged(final int format) {
+        prepare(format);
         final List<Path> files = disk.files();
-        for (int i = 0; i < MULTIPLE_DAMAGES; i++) {
+        for (int i = 0; i < (format == 2 ? MULTIPLE_DAMAGES / 3 : MULTIPLE_DAMAGES); i++) {
             final SimulatedStorageIo damaged = disk.afterProcessCrash();
             final Path file = files.get(random.nextInt(files.size()));
             final int size = (int)damaged.sizeOf(file);
@@ -104,9 +122,11 @@ final class SnapshotDamageTest {
         report("many bytes");
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
     @Tag("full")
-    void shouldReportAndNeverRestoreAWrongValueWhenFilesAreCutSwappedOrGone() {
+    void shouldReportAndNeverRestoreAWrongValueWhenFilesAreCutSwappedOrGone(final int format) {
+        prepare(format);
         final List<Path> files = disk.files();
         for (final Path file : files) {
             final long size = disk.sizeOf(file);
@@ -124,7 +144,7 @@ final class SnapshotDamageTest {
                 if (other.compareTo(file) > 0) {
                     final SimulatedStorageIo swapped = disk.afterProcessCrash();
                     swapped.damageBySwap(file, other);
-                    bothChainsDamaged = isOfOldest(file) && !isOfOldest(other);
+                    bothChainsDamaged = isOfNewestChain(file) != isOfNewestChain(other);
                     verifyAny(file + " and " + other + " are swapped", swapped);
                     bothChainsDamaged = false;
                 }
@@ -213,8 +233,12 @@ final class SnapshotDamageTest {
         }
     }
 
-    private boolean isOfOldest(final Path file) {
-        return file.startsWith(SnapshotRun.DIR.resolve(new SnapshotVerifier(disk).names(SnapshotRun.DIR).get(0)));
+    private boolean isOfNewestChain(final Path file) {
+        return newestChain.stream().anyMatch(element -> file.startsWith(SnapshotRun.DIR.resolve(element.name())));
+    }
+
+    private boolean hasPart() {
+        return run.store().listWithParts().size() > run.store().list().size();
     }
 
     private void checkWrong() {

@@ -5,8 +5,12 @@ import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.EnumSet;
+import java.util.Set;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 /**
@@ -19,17 +23,19 @@ final class SnapshotFaultTest {
     private static final int STEP = Integer.getInteger("cairn.crash.seeds", 1) > 1 ? 1 : 2;
 
     @ParameterizedTest
-    @EnumSource(value = StorageException.Kind.class, names = {"IO", "NO_SPACE"})
-    void shouldKeepWhatWasPublishedWhenAnyChangingOperationFails(final StorageException.Kind kind) {
-        final SnapshotRun calm = start();
+    @CsvSource({"IO, 3", "NO_SPACE, 3", "IO, 2"})
+    void shouldKeepWhatWasPublishedWhenAnyChangingOperationFails(final StorageException.Kind kind, final int format) {
+        final SnapshotRun calm = start().format(format);
         final long first = calm.disk().operations();
         script(calm);
+        assertEquals(format == 3 ? EnumSet.allOf(SnapshotRun.Step.class) : Set.of(), calm.reached());
         final long operations = calm.disk().operations();
         calm.close();
         int failed = 0;
-        for (long number = first + (kind == StorageException.Kind.IO ? 0 : 1); number < operations; number += STEP) {
+        final int step = format == 3 ? STEP : 2 * STEP + 1;
+        for (long number = first + (kind == StorageException.Kind.IO ? 0 : 1); number < operations; number += step) {
             final long failing = number;
-            final SnapshotRun run = start();
+            final SnapshotRun run = start().format(format);
             run.disk().faults((n, operation, path) ->
                 n == failing && operation.isChanging() && (kind == StorageException.Kind.IO || takesSpace(operation)) ? kind : null);
             try {
@@ -69,13 +75,14 @@ final class SnapshotFaultTest {
     }
 
     private static SnapshotRun start() {
-        return new SnapshotRun("fault", 31, 2, 3, 2, 15).quietly();
+        return new SnapshotRun("fault", 32, 2, 3, 3, 200).quietly();
     }
 
     private static void script(final SnapshotRun run) {
         run.takeOrFail(false);
-        for (int i = 0; i < 5; i++) {
-            run.change(1).takeOrFail(true);
+        for (int i = 0; i < 8; i++) {
+            run.change(3).takeOrFail(true);
         }
+        run.compact(0).change(1).takeOrFail(true);
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.fsm.page.Pin;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotLease;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
@@ -14,6 +15,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +39,18 @@ final class SnapshotRun {
     private static final long STEP_NS = 1_000_000;
     private static final int KEYS = 120;
     private static final int STEPS_MAX = 10_000;
+
+    /** What the main line has done, so that a test can require it. */
+    enum Step {
+        /** A snapshot copied some of the live pages of the oldest file, and left the others. */
+        PARTIAL_CLEANING,
+        /** A directory stayed although it could no longer be restored itself. */
+        PART,
+        /** A snapshot took in the newest element of its chain. */
+        ABSORPTION,
+        /** A compaction published an increment. */
+        COMPACTION_STEP
+    }
 
     /** What was promised when a crash state is judged. */
     private static final class Promise {
@@ -71,9 +85,11 @@ final class SnapshotRun {
     private final String name;
     private final long seed;
     private final SplittableRandom random;
+    /** Apart from the other, so that the main line is the same however many crash states are judged. */
+    private final SplittableRandom crashes;
     private final int retain;
     private final int chainMax;
-    private final int mergeChainLength;
+    private int format;
     private final int keys;
     private SimulatedStorageIo disk;
     private Promise promise = new Promise();
@@ -82,21 +98,23 @@ final class SnapshotRun {
     private long nowNs;
     private long index;
     private final Set<Long> failedIndexes = new HashSet<>();
+    private final Set<Step> reached = EnumSet.noneOf(Step.class);
     private int failed;
     private boolean watching;
 
-    SnapshotRun(final String name, final long seed, final int retain, final int chainMax, final int mergeChainLength) {
-        this(name, seed, retain, chainMax, mergeChainLength, KEYS);
+    SnapshotRun(final String name, final long seed, final int retain, final int chainMax, final int format) {
+        this(name, seed, retain, chainMax, format, KEYS);
     }
 
-    SnapshotRun(final String name, final long seed, final int retain, final int chainMax, final int mergeChainLength, final int keys) {
+    SnapshotRun(final String name, final long seed, final int retain, final int chainMax, final int format, final int keys) {
         this.keys = keys;
         this.name = name;
         this.seed = seed;
         this.random = new SplittableRandom(seed);
+        crashes = new SplittableRandom(~seed);
         this.retain = retain;
         this.chainMax = chainMax;
-        this.mergeChainLength = mergeChainLength;
+        this.format = format;
         disk = new SimulatedStorageIo(seed).writeBackOneOf(4);
         watch();
         store = new SnapshotStore(context(disk));
@@ -119,6 +137,15 @@ final class SnapshotRun {
         return promise.states.get(snapshotIndex);
     }
 
+    Set<Step> reached() {
+        return reached;
+    }
+
+    SnapshotRun format(final int value) {
+        format = value;
+        return this;
+    }
+
     SnapshotRun quietly() {
         watching = true;
         disk.writeBackOneOf(0);
@@ -131,10 +158,7 @@ final class SnapshotRun {
     }
 
     SnapshotRun take(final boolean incremental) {
-        final SnapshotWriter writer = begin(store, state, promise, index += 10, incremental);
-        for (int i = 0; i < STEPS_MAX && !writer.isDone(); i++) {
-            writer.doWork(nowNs += STEP_NS);
-        }
+        final SnapshotWriter writer = write(incremental);
         if (writer.state() != SnapshotWriter.State.PUBLISHED) {
             throw new AssertionError("the snapshot ended " + writer.state() + ": " + writer.failure() + context());
         }
@@ -143,18 +167,49 @@ final class SnapshotRun {
         return this;
     }
 
-    /** An increment that is written while the merge that is due goes on. */
-    SnapshotRun takeBesideMerge() {
-        store.removeExpendable();
-        final SnapshotWriter writer = begin(store, state, promise, index += 10, true);
+    private SnapshotWriter write(final boolean incremental) {
+        final List<SnapshotManifest> before = newestChain(store);
+        final long copiedBytes = store.upkeep().copiedBytes();
+        final SnapshotWriter writer = begin(store, state, promise, index += 10, incremental);
         for (int i = 0; i < STEPS_MAX && !writer.isDone(); i++) {
-            store.doWork(nowNs += STEP_NS);
-            writer.doWork(nowNs);
+            writer.doWork(nowNs += STEP_NS);
         }
-        assertEquals(SnapshotWriter.State.PUBLISHED, writer.state(), this::context);
-        acknowledged(store, promise);
-        look("published " + index + " beside a merge");
+        final List<SnapshotManifest> after = newestChain(store);
+        if (store.upkeep().copiedBytes() > copiedBytes && after.contains(before.get(0))) {
+            reached.add(after.containsAll(before) ? Step.PARTIAL_CLEANING : Step.ABSORPTION);
+        }
+        return writer;
+    }
+
+    /** The oldest first; empty if there is no snapshot. */
+    static List<SnapshotManifest> newestChain(final SnapshotStore store) {
+        if (store.newest().isEmpty()) {
+            return List.of();
+        }
+        try (SnapshotLease lease = store.lease(store.newest().get())) {
+            return lease.manifests();
+        }
+    }
+
+    /** Asks for a compaction and gives it some duty cycles. It goes on with {@link #work} and with the next snapshots. */
+    SnapshotRun compact(final int steps) {
+        store.upkeep().compact(store.newestIndex());
+        background(steps);
         return this;
+    }
+
+    private void background(final int steps) {
+        long rewrites = store.mergedCount();
+        for (int i = 0; i < steps && store.doWork(nowNs += STEP_NS) > 0; i++) {
+            promise.releasable = Math.max(promise.releasable, store.releasableIndex());
+            if (store.mergedCount() > rewrites && store.newest().orElseThrow().isIncremental()) {
+                reached.add(Step.COMPACTION_STEP);
+            }
+            rewrites = store.mergedCount();
+        }
+        if (store.listWithParts().size() > store.list().size()) {
+            reached.add(Step.PART);
+        }
     }
 
     SnapshotRun cancel(final int steps) {
@@ -171,11 +226,9 @@ final class SnapshotRun {
         return this;
     }
 
-    /** Retention and merging, to the end. */
+    /** Retention and compaction, to the end. */
     SnapshotRun work() {
-        for (int i = 0; i < STEPS_MAX && store.doWork(nowNs += STEP_NS) > 0; i++) {
-            promise.releasable = Math.max(promise.releasable, store.releasableIndex());
-        }
+        background(STEPS_MAX);
         assertEquals(0, failed == 0 ? store.errorCount() : 0, () -> store.lastError() + context());
         promise.releasable = Math.max(promise.releasable, store.releasableIndex());
         look("worked");
@@ -184,10 +237,7 @@ final class SnapshotRun {
 
     /** A snapshot that may fail because a fault was injected: then it leaves nothing, and what there was stays. */
     SnapshotRun takeOrFail(final boolean incremental) {
-        final SnapshotWriter writer = begin(store, state, promise, index += 10, incremental);
-        for (int i = 0; i < STEPS_MAX && !writer.isDone(); i++) {
-            writer.doWork(nowNs += STEP_NS);
-        }
+        final SnapshotWriter writer = write(incremental);
         if (writer.state() == SnapshotWriter.State.PUBLISHED) {
             acknowledged(store, promise);
         } else {
@@ -197,9 +247,7 @@ final class SnapshotRun {
             failedIndexes.add(index);
             promise.publishing = 0;
         }
-        for (int i = 0; i < STEPS_MAX && store.doWork(nowNs += STEP_NS) > 0; i++) {
-            promise.releasable = Math.max(promise.releasable, store.releasableIndex());
-        }
+        background(STEPS_MAX);
         failed += (int)store.errorCount();
         promise.releasable = Math.max(promise.releasable, store.releasableIndex());
         return this;
@@ -267,6 +315,7 @@ final class SnapshotRun {
             .retain(retain)
             .chainMax(chainMax)
             .incrementPercentMax(90)
+            .smallStateBytes(512)
             .sliceBytes(64 << 10)
             .forceBytes(64 << 10)
             .spaceReserveBytes(0)
@@ -285,8 +334,8 @@ final class SnapshotRun {
         }
         watching = true;
         for (int i = 0; i < SEEDS; i++) {
-            final boolean powerLoss = random.nextInt(4) != 0;
-            judge(disk, promise, powerLoss, random.nextLong(), 0, where);
+            final boolean powerLoss = crashes.nextInt(4) != 0;
+            judge(disk, promise, powerLoss, crashes.nextLong(), 0, where);
         }
         watching = false;
     }
@@ -369,15 +418,16 @@ final class SnapshotRun {
         judge(after, truth, true, draw.nextLong(), depth + 1, "after the next snapshot");
     }
 
-    /** The newest rots as well: there is one to fall back to that the released log still reaches. */
+    /** An element of the newest chain is damaged as well: there is one to fall back to that the released log still reaches. */
     private void fallBack(final SimulatedStorageIo after, final Promise truth, final SplittableRandom draw) {
         try (SimulatedStorageIo rotten = after.afterProcessCrash()) {
             SnapshotStore opened = new SnapshotStore(context(rotten));
-            final List<SnapshotManifest> list = opened.list();
+            final List<SnapshotManifest> list = newestChain(opened);
             final Path newest = DIR.resolve(list.get(list.size() - 1).name());
+            final Path element = DIR.resolve(list.get(draw.nextInt(list.size())).name());
             opened.close();
             final List<Path> files = new ArrayList<>(rotten.files());
-            files.removeIf(path -> !path.startsWith(newest));
+            files.removeIf(path -> !path.startsWith(element));
             final Path file = files.get(draw.nextInt(files.size()));
             if (rotten.sizeOf(file) == 0) {
                 return;
@@ -432,7 +482,7 @@ final class SnapshotRun {
         return wrong == null ? MachineBytes.differs(loaded.source(), loaded.manifest().index()) : wrong;
     }
 
-    private static SnapshotWriter begin(
+    private SnapshotWriter begin(
         final SnapshotStore store, final PagedState state, final Promise truth, final long index, final boolean incremental) {
         state.tables().freeze();
         final Pin pin = state.tables().pinNewest();
@@ -443,6 +493,7 @@ final class SnapshotRun {
             .machineSnapshot(new MachineBytes(index))
             .configuration(new byte[]{1, 2, 3})
             .walChain((int)index)
+            .formatVersionMax(format)
             .incremental(incremental));
     }
 
@@ -453,7 +504,7 @@ final class SnapshotRun {
     }
 
     private String context() {
-        return "\n  " + name + " seed=" + seed + " retain=" + retain + " chainMax=" + chainMax + " merge=" + mergeChainLength + " operations=" +
+        return "\n  " + name + " seed=" + seed + " retain=" + retain + " chainMax=" + chainMax + " format=" + format + " operations=" +
             disk.operations();
     }
 }
