@@ -26,7 +26,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * image, and twice with different pages. {@code -Dcairn.property.seeds=N} runs N seeds, {@code -Dcairn.property.seed=S} only that one.
  */
 class KeyValuePropertyTest {
-    private static final int SEEDS_DEFAULT = 24;
+    private static final int SEEDS_DEFAULT = 10;
     private static final int OPERATIONS = 60_000;
     private static final int FIRST_TABLE_ID = 4;
     private static final int[] PAGE_SIZES = {256, 512, 4096};

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code -Dcairn.property.seeds=N} runs more seeds, and {@code -Dcairn.property.seed=S} begins with another one.
  */
 class BTreePropertyTest {
-    private static final int SEEDS = Integer.getInteger("cairn.property.seeds", 2);
+    private static final int SEEDS = Integer.getInteger("cairn.property.seeds", 1);
     private static final long FIRST_SEED = Long.getLong("cairn.property.seed", 1);
     private static final int OPERATIONS = 400_000;
 

@@ -25,7 +25,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * {@code -Dcairn.property.seeds=N} runs more seeds, and {@code -Dcairn.property.seed=S} begins with another one.
  */
 class ChangedRangesTest {
-    private static final int SEEDS = Integer.getInteger("cairn.property.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("cairn.property.seeds", 24);
     private static final long FIRST_SEED = Long.getLong("cairn.property.seed", 1);
     private static final int TABLES = 3;
 

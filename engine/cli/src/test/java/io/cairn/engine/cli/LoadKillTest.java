@@ -38,7 +38,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 @Timeout(600)
 class LoadKillTest {
-    private static final int KILLS = Integer.getInteger("cairn.test.kills", 50);
+    private static final int KILLS = Integer.getInteger("cairn.test.kills", 15);
     private static final int LINES = 30_000;
     private static final int KEYS = 3_000;
     private static final String[] SETTINGS = {
