@@ -70,6 +70,9 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private static final int LOOK_AHEAD_MIN = 3;
     private static final Outlined<ApplierAgent> SERVE = (applier, unused) -> applier.serve();
     private static final Outlined<ApplierAgent> TIDY = (applier, unused) -> applier.flush() + applier.tidy();
+    /** Frees retired pages, and so their files, under a load that allocates none. Dropped pages may need reads, and wait for idle time. */
+    private static final Outlined<ApplierAgent> RECLAIM =
+        (applier, unused) -> applier.tables.arena().hasDroppedPages() ? 0 : applier.tables.arena().tidy();
     private static final Outlined<ApplierAgent> APPLY = (applier, unused) -> applier.applyNext() ? 1 : 0;
 
     private final NodeStorage storage;
@@ -242,6 +245,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
                 flush();
             }
             throttle.endBatch(appliedBytes);
+            Outlined.call(RECLAIM, this, 0);
         } else if (!views.hasBufferedPuts() || !throttle.hasMissedLately()) {
             cursor.releaseIfDone();
             work += (int)Outlined.call(TIDY, this, 0);
