@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.OperationObserver;
@@ -28,13 +29,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Upgrades the directories of {@link ReleaseFixture} from page and snapshot format 1 to format 2: the first start, the raise of the feature level,
+ * Upgrades the directories of {@link ReleaseFixture} from snapshot formats 1 and 2 to the newest: the first start, the raise of the feature level,
  * an incremental snapshot on the old files, a compaction that replaces them, and the close. Before every operation that changes a disk, copies of
  * all disks are taken as a kill or a power loss would leave them. Each copy must start with the expected digest and finish the upgrade.
  */
 @Tag("full")
 final class UpgradeCrashTest {
     private static final Path ROOT = Path.of("/data");
+    private static final String NEWEST_FORMAT = "format=" + SnapshotManifest.FORMAT_VERSION;
     /** Format 1 chains a value of this length, and format 2 splits it. */
     private static final byte[] VALUE = bytes("0123456789".repeat(130));
 
@@ -49,16 +51,16 @@ final class UpgradeCrashTest {
     private AssertionError failure;
 
     @ParameterizedTest
-    @CsvSource({"199df4d, killed", "7fa6afe, node"})
-    void shouldUpgradeASingleNodeThroughACrashAtAnyStep(final String release, final String name) throws IOException {
+    @CsvSource({"199df4d, killed, 1", "ac0424c9, chain, 2"})
+    void shouldUpgradeASingleNodeThroughACrashAtAnyStep(final String release, final String name, final int format) throws IOException {
         unpack(release, name, List.of(name));
-        upgrade();
+        upgrade(format);
     }
 
     @Test
     void shouldUpgradeAClusterThroughACrashOfAllMembersAtAnyStep() throws IOException {
         unpack("7fa6afe", "cluster", List.of("member-0", "member-1", "member-2"));
-        upgrade();
+        upgrade(1);
     }
 
     private void unpack(final String release, final String name, final List<String> directories) throws IOException {
@@ -85,8 +87,8 @@ final class UpgradeCrashTest {
         disk.forceDirectory(path.getParent());
     }
 
-    private void upgrade() {
-        assertEquals(Set.of("format=1"), snapshotFormats());
+    private void upgrade(final int releasedFormat) {
+        assertEquals(Set.of("format=" + releasedFormat), snapshotFormats());
         final OperationObserver crashing = (number, operation, path) -> {
             // A cluster takes longer to recover, so it gets the two kinds of crash in turns.
             if (disks.size() == 1 || number % 2 == 0) {
@@ -105,7 +107,7 @@ final class UpgradeCrashTest {
             for (int id = 0; id < disks.size(); id++) {
                 assertTrue(cluster.takeSnapshot(id).isIncremental());
             }
-            assertEquals(Set.of("format=1", "format=2"), snapshotFormats());
+            assertEquals(Set.of("format=" + releasedFormat, NEWEST_FORMAT), snapshotFormats());
             put(cluster, "long");
             for (int id = 0; id < disks.size(); id++) {
                 final CompletableFuture<?> compacted = cluster.member(id).compact();
@@ -117,7 +119,7 @@ final class UpgradeCrashTest {
         if (failure != null) {
             throw failure;
         }
-        assertEquals(Set.of("format=2"), snapshotFormats());
+        assertEquals(Set.of(NEWEST_FORMAT), snapshotFormats());
         assertTrue(recovered.size() > 100, recovered.size() + " crashes");
         for (final Recovered one : recovered) {
             // The write that was in flight may have taken effect.
@@ -174,7 +176,7 @@ final class UpgradeCrashTest {
     }
 
     private static void awaitFeatureLevel(final HandDrivenCluster cluster) {
-        cluster.driveUntil("the feature level is raised", () -> cluster.status(0).configuration().featureLevel() > 0);
+        cluster.driveUntil("the feature level is raised", () -> cluster.status(0).configuration().featureLevel() == FeatureLevel.CURRENT);
     }
 
     /** The format lines of the manifests on all disks. */

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -166,6 +167,7 @@ final class ReleasedStoresTest {
         try (Stream<Path> snapshots = Files.list(dir.resolve("cairn/chain/snapshots"))) {
             released = snapshots.toList();
         }
+        final SplittableRandom random = new SplittableRandom(1);
         boolean isReplaced = false;
         for (int round = CHAIN_ROUNDS; !isReplaced; round++) {
             assertTrue(round < ROUNDS_MAX, () -> "snapshots of the release are left: " + released.stream().filter(Files::exists).toList());
@@ -175,6 +177,12 @@ final class ReleasedStoresTest {
             final int count = CHAIN_RECORDS + round - 1;
             for (int i = 0; i < count; i++) {
                 assertArrayEquals(value(i), chain.get(key(i)));
+            }
+            // Cleaning follows the dead bytes. Most of the release's records are never written again.
+            for (int i = 0; i < 100; i++) {
+                final byte[] noise = new byte[500];
+                random.nextBytes(noise);
+                chain.put(key(-1 - i), noise);
             }
             chain.put(key(count), value(count));
             StoreBench.commit(chain, round);
