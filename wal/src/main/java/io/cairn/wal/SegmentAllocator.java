@@ -129,6 +129,10 @@ public final class SegmentAllocator implements Agent {
         }
         work += takeBackOversized();
         work += preTouch.doWork();
+        if (isShrinking && context.acknowledgesUnforced()) {
+            // A compaction waits for the removal, and no commit waits for the disk.
+            removal.hurry();
+        }
         work += removal.doWork(System.nanoTime(), budget);
         oversizedTail = findOversizedTail();
         waitingCycles = isShrinking && !waiting.isEmpty() ? Math.min(FULL_CYCLES, waitingCycles + 1) : 0;

@@ -105,9 +105,9 @@ final class SegmentSizing {
         return length > lengthFor(SLACK * peakBytes);
     }
 
-    /** Whether the longest segment is filled within a second, so that zeros written ahead are overwritten before the system writes them back. */
+    /** Whether the longest segment is filled within two seconds, so that zeros written ahead are overwritten before they are written back. */
     boolean isFast() {
-        return isFixed() || recentBytes >= 2.0 * lengthMax;
+        return isFixed() || recentBytes >= lengthMax;
     }
 
     /**
@@ -119,7 +119,7 @@ final class SegmentSizing {
         if (length < lengthMin || length > lengthMax || isOversized(length)) {
             return false;
         }
-        final boolean isLoaded = peakBytes >= (recyclesOnlyWhenFast ? lengthMax : lengthMin / 2.0);
+        final boolean isLoaded = peakBytes >= (recyclesOnlyWhenFast ? lengthMax : lengthMin) / 2.0;
         return isFixed() || roomBytes() < (long)ROOM_SHARE * lengthMin || isLoaded && length >= nextLength();
     }
 
