@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 import static io.cairn.engine.VersionedTotal.ADD;
 import static io.cairn.engine.VersionedTotal.PEEK;
@@ -27,7 +28,7 @@ final class DivergenceTest {
     private static final long REPORT_MS = 5_000;
 
     private final long[] amounts = {1, 1, 1};
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     private Path dir;
     private HandDrivenCluster cluster;
 
@@ -170,12 +171,13 @@ final class DivergenceTest {
         cluster.command(ADD);
         final CompletableFuture<Long> mark = new CompletableFuture<>();
         cluster.member(0).control().mark(mark::complete);
-        cluster.driveUntil("the mark is applied", () -> mark.isDone() && cluster.member(1).appliedIndex() >= mark.join());
+        cluster.driveUntil("the mark is applied",
+            () -> mark.isDone() && Math.min(cluster.member(0).appliedIndex(), cluster.member(1).appliedIndex()) >= mark.join());
         final long[] digests = new long[2];
         for (int id = 0; id < 2; id++) {
             final CompletableFuture<DigestMailbox.Result> result = new CompletableFuture<>();
             cluster.member(id).control().digests().ask(mark.join(), result::complete);
-            digests[id] = result.join().value();
+            digests[id] = result.orTimeout(1, TimeUnit.MINUTES).join().value();
             assertEquals(cluster.member(id).digest(false).value(), digests[id]);
         }
         assertNotEquals(digests[0], digests[1]);

@@ -31,7 +31,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** History ids, session ids and feature levels across restores and upgrades, on virtual time. */
 final class HistoryTest {
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     private HandDrivenCluster cluster;
@@ -141,7 +141,8 @@ final class HistoryTest {
         create(1, 1);
         cluster.launchAlone(0);
         backUp();
-        assertTrue(Files.readString(cluster.directory(0).resolve("log")).startsWith("cairn-log 3 "), "older releases refuse this version");
+        assertTrue(Files.readString(cluster.directory(0).resolve("log")).startsWith("cairn-log " + (FeatureLevel.CURRENT + 1) + " "),
+            "older releases refuse this version");
         final Set<Long> ids = new HashSet<>();
         for (int history = 0; history < 3; history++) {
             cluster.put(1);

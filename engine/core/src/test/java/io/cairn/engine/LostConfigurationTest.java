@@ -16,7 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Members 1 and 2 were replaced by 3 and 4. Member 0 then loses its snapshots, which held its only record of that change. */
 final class LostConfigurationTest {
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     private Path dir;
     private HandDrivenCluster cluster;
     private Membership current;

@@ -28,7 +28,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The version of a machine changes at one entry on all members, and members with another machine or older code stay out. */
 final class MachineVersionTest {
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     private Path dir;
     private HandDrivenCluster cluster;
 

@@ -29,7 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** Backups of cluster members are current or fail, and stay with their cluster. */
 @Tag("full")
 final class MemberBackupTest {
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     private Path dir;
     private HandDrivenCluster cluster;
     private Backup backup;

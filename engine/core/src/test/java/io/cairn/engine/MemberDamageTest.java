@@ -45,7 +45,7 @@ final class MemberDamageTest {
         RecordDescriptor.TIMESTAMP_OFFSET, RecordDescriptor.PAYLOAD_CRC_OFFSET, RecordDescriptor.CHAIN_OFFSET, RecordDescriptor.PREV_CHAIN_OFFSET,
         RecordDescriptor.FLOOR_LAG_OFFSET};
 
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     private HandDrivenCluster cluster;

@@ -22,7 +22,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class OperationsTest {
     private static final int ENTRIES = 500;
 
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     private HandDrivenCluster cluster;
@@ -152,6 +152,7 @@ final class OperationsTest {
         cluster.recover(0);
         cluster.place(0, "10.1.1.1:24000");
         cluster.launch(0);
+        cluster.awaitSettled();
         for (int id = 1; id < 3; id++) {
             cluster.launch(id);
             cluster.change(MemberChange.ADD, id);

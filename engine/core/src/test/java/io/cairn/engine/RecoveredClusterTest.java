@@ -33,7 +33,7 @@ final class RecoveredClusterTest {
     /** Several segments of 64 KiB, and many times what fits a message. */
     private static final int ENTRIES = 700;
 
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     private HandDrivenCluster cluster;

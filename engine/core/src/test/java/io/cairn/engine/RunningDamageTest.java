@@ -39,7 +39,7 @@ final class RunningDamageTest {
         RecordDescriptor.PREV_CHAIN_OFFSET, RecordDescriptor.FLOOR_LAG_OFFSET, RecordDescriptor.HEADER_LENGTH + 8,
         RecordDescriptor.HEADER_LENGTH + 60};
 
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     private HandDrivenCluster cluster;

@@ -19,7 +19,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Failing disks and an operator's slips, on whole engines. */
 final class SickMemberClusterTest {
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     private static void launchAll(final HandDrivenCluster cluster) {

@@ -42,7 +42,7 @@ final class SnapshotFileDamageTest {
     private static final int[] PAGE_HEADER_FIELDS = {0, 8, 12, 16, 20, 24, 28, 32, 36, 40, 48, 56, 64, 72, 100, 4091, 4092};
     private static final int[] INDEX_FIELDS = {0, 8, 12, 28, 32, 56, 72, 80, 100, 4087, 4088, 4092};
 
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     private HandDrivenCluster cluster;
@@ -329,10 +329,10 @@ final class SnapshotFileDamageTest {
             cluster.stop(0);
             final long held = cluster.member(VICTIM).appendedIndex();
             cluster.put(500);
-            for (int i = 0; i < SNAPSHOTS; i++) {
-                cluster.put(1);
-                cluster.takeSnapshot(VICTIM);
-            }
+            // Small increments alone would leave the fallback, and the log after it, where they are.
+            cluster.driveUntil("the compaction ends", cluster.member(VICTIM).compact()::isDone);
+            cluster.put(1);
+            cluster.takeSnapshot(VICTIM);
             cluster.driveUntil("the log is released", () -> cluster.member(VICTIM).firstIndex() > held + 1);
             damage(one, names(VICTIM), Which.ALL);
             cluster.launch(0);
@@ -414,7 +414,8 @@ final class SnapshotFileDamageTest {
         for (int id = 0; id < 3; id++) {
             cluster.launch(id);
         }
-        cluster.put(100);
+        // Within the first segment, which is a small one.
+        cluster.put(20);
         cluster.awaitEqualStates();
         final long covered = cluster.takeSnapshot(VICTIM).index();
         cluster.put(900);
