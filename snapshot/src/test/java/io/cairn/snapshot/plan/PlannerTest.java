@@ -1,0 +1,365 @@
+package io.cairn.snapshot.plan;
+
+import com.sun.management.ThreadMXBean;
+import io.cairn.snapshot.plan.Plan.Action;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.lang.management.ManagementFactory;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** A state of 300 MiB on a volume of 2 GiB, whose margin is 64 MiB. Nothing is due until a test changes a measurement. */
+final class PlannerTest {
+    private static final long MIB = 1 << 20;
+    private static final long SECOND = 1_000_000_000L;
+    private static final long VOLUME = 2048 * MIB;
+    private static final long MARGIN = 64 * MIB;
+    private static final PlanLimits DEFAULT = limits(true, true);
+    private static final PlanLimits EXPLICIT_FALLBACK = limits(false, true);
+    private static final PlanLimits NO_FALLBACK = limits(false, false);
+
+    private final Measurements now = new Measurements();
+    private final Plan plan = new Plan();
+    private PlanLimits limits = DEFAULT;
+
+    PlannerTest() {
+        now.entries = 1;
+        now.ageNs = SECOND;
+        now.liveBytes = 600 * MIB;
+        now.liveStoredBytes = 300 * MIB;
+        now.chainBytes = 300 * MIB;
+        now.cleaningRoomBytes = 100 * MIB;
+        now.cycleRoomBytes = 300 * MIB;
+        now.usedBytes = 600 * MIB;
+        now.freeBytes = VOLUME - now.usedBytes;
+        now.isLeading = true;
+    }
+
+    private static PlanLimits limits(final boolean mayDropFallback, final boolean hasFallback) {
+        return new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, mayDropFallback, hasFallback);
+    }
+
+    private static Arguments row(final String name, final Reason reason, final Consumer<Measurements> change) {
+        return Arguments.of(name, reason, change);
+    }
+
+    static Stream<Arguments> triggers() {
+        final Consumer<Measurements> someLog = m -> m.logBytes = MIB;
+        final Consumer<Measurements> idle = m -> m.isIdle = true;
+        final Consumer<Measurements> longReplay = m -> m.replayNs = 3 * SECOND;
+        final Consumer<Measurements> backoff = m -> {
+            m.isFailing = true;
+            m.isBackingOff = true;
+        };
+        return Stream.of(
+            row("just below the entries", Reason.NONE, m -> m.entries = 999),
+            row("entries", Reason.ENTRIES, m -> m.entries = 1_000),
+            row("bytes", Reason.BYTES, m -> m.logBytes = 4096 * MIB),
+            row("just below the ratio", Reason.NONE, m -> m.logBytes = 1199 * MIB),
+            row("ratio", Reason.RATIO, m -> m.logBytes = 1200 * MIB),
+            row("ratio below its floor", Reason.NONE, someLog.andThen(m -> m.chainBytes = 1)),
+            row("interval", Reason.TIME, m -> m.ageNs = 3600 * SECOND),
+            row("request", Reason.ON_DEMAND, m -> m.isDemanded = true),
+            row("request during a backoff", Reason.ON_DEMAND, backoff.andThen(m -> m.isDemanded = true)),
+            row("trigger during a backoff", Reason.NONE, backoff.andThen(m -> m.entries = 1_000)),
+            row("end of a backoff", Reason.RETRY, m -> m.isFailing = true),
+            row("dirty cache", Reason.DIRTY, m -> m.isCacheDirty = true),
+            row("replay", Reason.REPLAY, someLog.andThen(longReplay)),
+            row("replay of few bytes in many pages", Reason.REPLAY, longReplay.andThen(m -> m.dirtyBytes = MIB)),
+            row("replay of next to nothing", Reason.NONE, longReplay),
+            row("replay during the start", Reason.NONE, someLog.andThen(longReplay).andThen(m -> m.isStarting = true)),
+            row("half the replay bound", Reason.NONE, someLog.andThen(m -> m.replayNs = 2 * SECOND)),
+            row("the same with slow snapshots", Reason.REPLAY, someLog.andThen(m -> m.replayNs = 2 * SECOND).andThen(m -> m.durationNs = SECOND)),
+            row("idle", Reason.IDLE, idle.andThen(someLog)),
+            row("idle after a few entries", Reason.NONE, idle),
+            row("idle after a range delete", Reason.IDLE, idle.andThen(m -> m.shrunkBytes = 150 * MIB)));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("triggers")
+    void shouldSnapshotForAReason(final String name, final Reason reason, final Consumer<Measurements> change) {
+        change.accept(now);
+        assertPlan(reason == Reason.NONE ? Action.NONE : Action.SNAPSHOT, reason);
+
+        now.isWriting = true;
+        assertPlan(Action.NONE, Reason.NONE);
+        now.isWriting = false;
+        now.entries = 0;
+        assertPlan(Action.NONE, Reason.NONE);
+    }
+
+    @Test
+    void shouldNotSnapshotWhenEveryTriggerIsOff() {
+        limits = new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true);
+        now.entries = 1L << 40;
+        now.logBytes = 1L << 40;
+        now.ageNs = 1L << 60;
+        now.replayNs = 1L << 60;
+        assertPlan(Action.NONE, Reason.NONE);
+    }
+
+    @Test
+    void shouldGiveUpTheFallbackAndThenSnapshotWhenTheLogIsFull() {
+        now.isLogFull = true;
+        assertPlan(Action.DROP_FALLBACK, Reason.SPACE);
+        now.isFallbackDropped = true;
+        assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
+        now.isFreeing = true;
+        assertEquals(Action.NONE, plan().action, "what was released may be enough");
+    }
+
+    @Test
+    void shouldCompactAnIdleNodeOnlyIfThatFreesAsMuchAsTheStateTakes() {
+        now.isIdle = true;
+        now.wasteBytes = 299 * MIB;
+        assertPlan(Action.NONE, Reason.NONE);
+        now.isCompacting = true;
+        assertPlan(Action.COMPACT, Reason.IDLE);
+        now.isCompacting = false;
+        now.wasteBytes = 300 * MIB;
+        assertPlan(Action.COMPACT, Reason.IDLE);
+
+        now.isClosing = true;
+        assertPlan(Action.NONE, Reason.NONE);
+        now.isClosing = false;
+        now.isCompactionBarred = true;
+        assertPlan(Action.NONE, Reason.NONE);
+        now.isCompactionBarred = false;
+        now.isIdle = false;
+        assertPlan(Action.NONE, Reason.NONE);
+    }
+
+    @Test
+    void shouldTakeTheStepsInOrderAsTheVolumeFills() {
+        assertEquals(List.of("snapshot", "drop the fallback", "clean", "slow", "refuse"), stepsOfAFillingVolume());
+    }
+
+    @Test
+    void shouldNeverGiveUpAnExplicitFallback() {
+        limits = EXPLICIT_FALLBACK;
+        assertEquals(List.of("clean", "snapshot", "slow", "refuse"), stepsOfAFillingVolume());
+    }
+
+    @Test
+    void shouldReserveAWholeCycleForAnExplicitFallback() {
+        final long headroomBytes = plan().headroomBytes;
+        limits = NO_FALLBACK;
+        assertEquals(headroomBytes, plan().headroomBytes);
+        limits = EXPLICIT_FALLBACK;
+        assertEquals(headroomBytes - now.cycleRoomBytes + now.cleaningRoomBytes, plan().headroomBytes);
+    }
+
+    /** What is first done at each level, with changes that wait for a snapshot and just after one. */
+    private List<String> stepsOfAFillingVolume() {
+        final Set<String> steps = new LinkedHashSet<>();
+        now.deadBytes = 150 * MIB;
+        now.wasteBytes = 600 * MIB;
+        for (long headroomBytes = 500 * MIB; headroomBytes >= -MARGIN; headroomBytes -= MIB) {
+            for (final boolean hasChanges : new boolean[] {true, false}) {
+                now.entries = hasChanges ? 100 : 0;
+                now.logBytes = hasChanges ? 40 * MIB : 0;
+                now.dirtyBytes = now.logBytes;
+                now.nextDirtyBytes = now.logBytes;
+                planWithHeadroom(headroomBytes);
+                steps.add(plan.action == Action.SNAPSHOT ? "snapshot" : plan.action == Action.COMPACT ? "clean" : "");
+                steps.add(plan.action == Action.DROP_FALLBACK ? "drop the fallback" : "");
+                steps.add(plan.slowAfterBytes == 0 ? "slow" : "");
+                steps.add(plan.isFull ? "refuse" : "");
+                assertEquals(plan.action == Action.NONE ? Reason.NONE : Reason.SPACE, plan.reason);
+                assertTrue(plan.action == Action.NONE || plan.isShortOfSpace && plan.isUnthrottled);
+                now.isFallbackDropped |= plan.action == Action.DROP_FALLBACK;
+            }
+        }
+        steps.remove("");
+        return List.copyOf(steps);
+    }
+
+    @Test
+    void shouldKeepTheFallbackWhileItIsNeededOrSpaceIsBeingFreed() {
+        assertEquals(Action.DROP_FALLBACK, planWithHeadroom(MARGIN).action);
+        now.isFreeing = true;
+        assertEquals(Action.NONE, plan().action);
+        now.isFreeing = false;
+        now.isFallbackNeeded = true;
+        assertEquals(Action.NONE, plan().action);
+    }
+
+    @Test
+    void shouldKeepAFallbackAgainOnlyWithRoomForIt() {
+        now.isFallbackDropped = true;
+        assertEquals(Action.NONE, planWithHeadroom(1000 * MIB).action);
+        now.liveStoredBytes = 50 * MIB;
+        assertEquals(Action.KEEP_FALLBACK, plan().action);
+    }
+
+    @Test
+    void shouldRefuseGrowthOnlyOnceNothingIsReclaimedOrHalfTheMarginIsUsed() {
+        limits = NO_FALLBACK;
+        assertFalse(planWithHeadroom(1).isFull);
+        assertTrue(planWithHeadroom(0).isFull);
+        now.isWriting = true;
+        assertFalse(planWithHeadroom(-MARGIN / 2).isFull);
+        assertTrue(planWithHeadroom(-MARGIN / 2 - 1).isFull);
+        now.isFailing = true;
+        assertTrue(planWithHeadroom(0).isFull, "a snapshot that keeps failing reclaims nothing");
+    }
+
+    @Test
+    void shouldStayFullUntilAQuarterOfTheMarginIsFree() {
+        limits = NO_FALLBACK;
+        now.isFull = true;
+        now.isWriting = true;
+        assertTrue(planWithHeadroom(MARGIN / 4 - 1).isFull);
+        assertFalse(planWithHeadroom(MARGIN / 4).isFull);
+        now.isFull = false;
+        assertFalse(planWithHeadroom(1).isFull);
+    }
+
+    @Test
+    void shouldLetDeletesIntoAFullVolumeAndReclaimWhatTheyFree() {
+        limits = NO_FALLBACK;
+        now.nextDirtyBytes = MIB;
+        now.isFull = planWithHeadroom(-MIB).isFull;
+        assertTrue(now.isFull && plan().slowUntilBytes > MIB);
+        assertEquals(now.nextDirtyBytes, plan.reservedBytes, "the log may take the room for cleaning, since nothing is there to clean");
+
+        now.shrunkBytes = 20 * MIB;
+        assertPlan(Action.SNAPSHOT, Reason.SPACE);
+        now.entries = 0;
+        now.deadBytes = 10 * MIB;
+        assertPlan(Action.NONE, Reason.NONE);
+        now.isIdle = true;
+        assertPlan(Action.COMPACT, Reason.SPACE);
+        assertTrue(plan.cleaningBytesMax >= now.cleaningRoomBytes && plan.reservedBytes >= now.cleaningRoomBytes);
+    }
+
+    @Test
+    void shouldNotBeginToCleanWithoutTheRoomToFinish() {
+        limits = NO_FALLBACK;
+        now.deadBytes = 200 * MIB;
+        assertEquals(Action.COMPACT, planWithHeadroom(-MARGIN + 1).action);
+        assertEquals(Action.NONE, planWithHeadroom(-MARGIN).action);
+        assertEquals(0, plan.cleaningBytesMax);
+    }
+
+    @Test
+    void shouldFollowTheShorterOfTwoVolumes() {
+        final long headroomBytes = plan().headroomBytes;
+        assertEquals(now.cleaningRoomBytes, plan.reservedBytes);
+        now.isLogApart = true;
+        now.logFreeBytes = VOLUME;
+        assertEquals(headroomBytes, plan().headroomBytes);
+        assertEquals(0, plan.reservedBytes, "no snapshot needs the volume of the log");
+
+        now.logFreeBytes = 2 * MARGIN;
+        now.logUsedBytes = VOLUME - now.logFreeBytes;
+        assertPlan(Action.DROP_FALLBACK, Reason.SPACE);
+        assertEquals(MARGIN, plan.headroomBytes);
+        assertTrue(plan.cleaningBytesMax > now.liveStoredBytes, "the snapshots have room");
+        now.isFallbackDropped = true;
+        now.logBytes = 100 * MIB;
+        assertPlan(Action.SNAPSHOT, Reason.SPACE);
+        assertEquals(Reason.SPACE, plan.slowReason);
+    }
+
+    @Test
+    void shouldSlowWritersSoThatTheReplayBoundHolds() {
+        now.logBytes = 20 * MIB;
+        now.replayNs = 2 * SECOND;
+        assertEquals(Reason.REPLAY, plan().slowReason);
+        assertEquals(10 * MIB, plan.slowAfterBytes, 1);
+        assertEquals(20 * MIB, plan.slowUntilBytes, 1);
+
+        now.logBytes = 50 * MIB;
+        now.replayNs = 5 * SECOND;
+        assertEquals(0, plan().slowAfterBytes);
+        assertEquals(0, plan.slowUntilBytes);
+        assertTrue(plan.slowRoomBytesMin > 0, "writers never stop entirely");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"following", "failing", "starting", "closing"})
+    void shouldNotSlowWritersForTheReplayWhereThatCannotHelp(final String condition) {
+        now.logBytes = 50 * MIB;
+        now.replayNs = 5 * SECOND;
+        now.isLeading = !condition.equals("following");
+        now.isFailing = condition.equals("failing");
+        now.isStarting = condition.equals("starting");
+        now.isClosing = condition.equals("closing");
+        assertTrue(plan().slowReason != Reason.REPLAY && plan.slowAfterBytes > 100 * MIB);
+    }
+
+    @Test
+    void shouldAllowLessLogWhenEachByteChangesMorePages() {
+        now.logBytes = MIB;
+        now.dirtyBytes = MIB;
+        final long allowedBytes = planWithHeadroom(MARGIN).slowUntilBytes;
+        assertTrue(plan.slowReason == Reason.SPACE && plan.slowAfterBytes == 0 && allowedBytes > 0 && allowedBytes < MARGIN / 2);
+        now.dirtyBytes = 10 * MIB;
+        assertTrue(plan().slowUntilBytes < allowedBytes / 5);
+    }
+
+    @Test
+    void shouldSpreadWhatIsAllowedOverTheRestOfTheSnapshot() {
+        now.durationNs = 5 * SECOND;
+        assertEquals(5 * SECOND, plan().horizonNs, SECOND / 10.0);
+        now.isWriting = true;
+        now.progress = 0.75;
+        now.writingNs = 3 * SECOND;
+        assertEquals(SECOND, plan().horizonNs, SECOND / 10.0);
+    }
+
+    @Test
+    void shouldLiftTheRateOfASnapshotThatIsLate() {
+        now.isWriting = true;
+        now.progress = 0.5;
+        now.nextLogBytes = 2 * MIB;
+        now.nextReplayNs = SECOND / 4;
+        assertFalse(plan().isUnthrottled);
+        now.nextReplayNs = SECOND;
+        assertTrue(plan().isUnthrottled);
+        now.nextReplayNs = 0;
+        now.hasTooManyCopies = true;
+        assertTrue(plan().isUnthrottled);
+    }
+
+    @Test
+    void shouldAllocateNothing() {
+        final ThreadMXBean threads = (ThreadMXBean)ManagementFactory.getThreadMXBean();
+        long allocated = Long.MAX_VALUE;
+        for (int round = 0; round < 20 && allocated > 0; round++) {
+            final long before = threads.getCurrentThreadAllocatedBytes();
+            for (long headroomBytes = 500 * MIB; headroomBytes > -MARGIN; headroomBytes -= MIB) {
+                planWithHeadroom(headroomBytes);
+            }
+            allocated = threads.getCurrentThreadAllocatedBytes() - before;
+        }
+        assertEquals(0, allocated);
+    }
+
+    private Plan plan() {
+        Planner.plan(limits, now, plan);
+        return plan;
+    }
+
+    private Plan planWithHeadroom(final long headroomBytes) {
+        now.freeBytes += headroomBytes - plan().headroomBytes;
+        now.usedBytes = VOLUME - now.freeBytes;
+        return plan();
+    }
+
+    private void assertPlan(final Action action, final Reason reason) {
+        assertEquals(List.of(action, reason), List.of(plan().action, plan.reason));
+    }
+}
