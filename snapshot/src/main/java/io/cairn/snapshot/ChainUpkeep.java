@@ -51,8 +51,10 @@ final class ChainUpkeep {
         final CleaningPace pace = measure(chain, index, needed, changedPages);
         final boolean isCheap = (pace.changedBytes + (isInMemory ? pace.otherBytes : 0)) * 100 >
             (pace.changedBytes + unchangedBytes) * context.incrementPercentMax();
-        final boolean isAffordable = unchangedBytes <= pace.copyBytesMax && (!isClosing || unchangedBytes <= stepBytes());
-        if (formatVersion >= SnapshotLayout.RECORDS_VERSION) {
+        final boolean hasCleaning = formatVersion >= SnapshotLayout.RECORDS_VERSION;
+        final boolean isAffordable =
+            unchangedBytes <= (hasCleaning ? pace.copyBytesMax : freeBytes(base, changedPages)) && (!isClosing || unchangedBytes <= stepBytes());
+        if (hasCleaning) {
             return context.chainMax() == 0 || isCheap && isAffordable;
         }
         return chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX) ||
@@ -75,9 +77,10 @@ final class ChainUpkeep {
         final long allBytes = Arrays.stream(neededBytes).sum();
         final boolean hasRecords = top.layout().header().hasRecords();
         final long roomBytes = hasRecords ? CleaningPace.roomBytes(pace.storedBytes, neededBytes) : allBytes;
-        if (roomBytes > pace.copyBytesMax) {
+        final long freeBytes = pace.copyBytesMax == 0 ? 0 : freeBytes(top, 0);
+        if (roomBytes > freeBytes || allBytes > 0 && freeBytes == 0) {
             throw new StorageException(StorageException.Kind.NO_SPACE, context.dir(),
-                "cleaning needs " + roomBytes + " free bytes, and " + pace.copyBytesMax + " are available: delete data or make room");
+                "cleaning needs " + roomBytes + " free bytes beside the reserve of the volume: delete data or make room");
         }
         // One full snapshot is simpler than two steps, where it is small.
         return !hasRecords || allBytes <= Math.min(stepBytes(), pace.copyBytesMax) ? new CleaningPace.Choice(allBytes, 0) : pace.choose();
@@ -91,13 +94,17 @@ final class ChainUpkeep {
         pace.changedBytes = estimatedBytes(base, changedPages);
         pace.logBytes = logBytes(index);
         pace.otherBytes = Math.max(0, pace.logBytes - logBytes(base.index())) / 2 + base.machineBytes();
-        final long freeBytes = context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - base.machineBytes() -
-            (long)changedPages * base.pages().pageSize() - SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages());
-        pace.copyBytesMax = Math.max(0, Math.min(copyBytesMax, freeBytes));
+        pace.copyBytesMax = Math.min(copyBytesMax, freeBytes(base, changedPages));
         pace.stepBytes = isClosing ? 0 : stepBytes();
         pace.compactedCount = compactionIndex > 0 && index >= compactionIndex && !isClosing ? compactedCount(chain) : 0;
         pace.lengthMax = context.chainMax();
         return pace;
+    }
+
+    /** The room on the volume after the changed pages and the machine's files. */
+    private long freeBytes(final SnapshotManifest base, final int changedPages) {
+        return Math.max(0, context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - base.machineBytes() -
+            (long)changedPages * base.pages().pageSize() - SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages()));
     }
 
     private long stepBytes() {

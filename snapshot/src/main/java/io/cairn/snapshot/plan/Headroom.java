@@ -9,6 +9,8 @@ final class Headroom {
     private static final int MARGIN_UNITS_MIN = 2;
     private static final int MARGIN_UNITS_MAX = 64;
     private static final int MARGINS_PER_LOW_WATER = 4;
+    private static final int FILES_PER_CHAIN = 32;
+    private static final int LIVE_BYTES_PER_SLACK_BYTE = 8;
 
     private Headroom() {
     }
@@ -25,8 +27,36 @@ final class Headroom {
 
     /** Each new file must be cleaned some day, which takes its size again. A fallback that must stay frees nothing before a cycle has ended. */
     static long cleaningBytes(final PlanLimits limits, final Measurements now) {
-        final long newestBytes = Math.max(now.writingBytes, now.nextDirtyBytes);
-        return limits.hasFallback() && !limits.mayDropFallback() ? now.cycleRoomBytes + newestBytes : Math.max(now.cleaningRoomBytes, newestBytes);
+        if (mustKeepFallback(limits)) {
+            return now.cycleRoomBytes + Math.max(now.writingBytes - now.copyingBytes, now.nextDirtyBytes);
+        }
+        return Math.max(Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now)), Math.max(now.writingBytes, now.nextDirtyBytes));
+    }
+
+    /**
+     * What a snapshot may copy, so that its own file does not need more room to be cleaned than there is. As the headroom shrinks, so do the files,
+     * and with them the reserve.
+     */
+    static long cleaningBytesMax(final PlanLimits limits, final Measurements now, final long headroomBytes) {
+        final long leastBytes = stepBytesMin(limits, now);
+        final long fileBytes = Math.max(leastBytes, now.cleaningRoomBytes / 2) + Math.max(0, headroomBytes) / 2;
+        return canCompact(limits, now) ? Math.max(leastBytes / 2, fileBytes - now.nextDirtyBytes) : 0;
+    }
+
+    /** Smaller files would make the chain too long. */
+    private static long stepBytesMin(final PlanLimits limits, final Measurements now) {
+        return Math.min(now.liveStoredBytes, Math.max(marginBytes(limits, now.freeBytes + now.usedBytes), now.liveStoredBytes / FILES_PER_CHAIN));
+    }
+
+    /** The headroom once every dead byte and the log are reclaimed, less the slack without which cleaning would copy too much for what it frees. */
+    static long capacityLeftBytes(final PlanLimits limits, final Measurements now, final long marginBytes) {
+        final long reclaimableBytes = now.wasteBytes + (now.isLogApart ? 0 : now.logUsedBytes) + Math.min(now.shrunkBytes, now.liveStoredBytes);
+        final long reserveBytes = mustKeepFallback(limits) ? now.liveStoredBytes : Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now));
+        return now.freeBytes + reclaimableBytes - reserveBytes - marginBytes - now.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE;
+    }
+
+    static boolean mustKeepFallback(final PlanLimits limits) {
+        return limits.hasFallback() && !limits.mayDropFallback();
     }
 
     /** What must stay free on the volume of the snapshots. */
@@ -45,7 +75,7 @@ final class Headroom {
 
     /** Whether a compaction can finish. */
     static boolean canCompact(final PlanLimits limits, final Measurements now) {
-        final long roomBytes = limits.hasFallback() && !limits.mayDropFallback() ? now.cycleRoomBytes : now.cleaningRoomBytes;
+        final long roomBytes = mustKeepFallback(limits) ? now.cycleRoomBytes : now.cleaningRoomBytes;
         return now.freeBytes - now.unwrittenBytes + now.copyingBytes > roomBytes;
     }
 }

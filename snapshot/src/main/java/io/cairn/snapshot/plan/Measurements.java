@@ -34,7 +34,7 @@ public final class Measurements {
     public boolean isStarting;
     public boolean isLeading;
     public boolean isClosing;
-    /** Whether the planner's compaction is under way, and whether another would be in vain or in the way now. */
+    /** Whether a compaction is under way, and whether another would be in vain or in the way now. */
     public boolean isCompacting;
     public boolean isCompactionBarred;
 

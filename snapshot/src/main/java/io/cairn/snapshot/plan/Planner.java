@@ -4,11 +4,14 @@ package io.cairn.snapshot.plan;
  * Decides what the Snapshotter does next, how fast, and why, and how far writers must be held back meanwhile. One pure function from measurements
  * to a plan; it allocates nothing.
  *
- * <p>As a volume fills, the steps are: early snapshots; giving up the fallback; continuous cleaning; slowing writers; and, once nothing is left
- * to reclaim, refusing commands that may add to the state.
+ * <p>As a volume fills, the steps are: early snapshots; giving up the fallback; continuous cleaning; slowing writers; and, once too little is
+ * left to reclaim, refusing commands that may add to the state.
  */
 public final class Planner {
     private static final long HORIZON_MIN_NS = 20_000_000L;
+    /** Beyond a limit, writers get the range in which they were slowed once more in this time, or in sixteen horizons if that is longer. */
+    private static final long REPLAY_FLOOR_NS = 4_000_000_000L;
+    private static final long SPACE_FLOOR_NS = 600_000_000_000L;
     /** A snapshot begins within these shares of the replay bound, so early that it ends before the third if it is as fast as the last one. */
     private static final double REPLAY_DUE_MIN = 0.35;
     private static final double REPLAY_DUE_MAX = 0.7;
@@ -42,19 +45,23 @@ public final class Planner {
         final long neededBytes = Headroom.neededBytes(limits, now);
         long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
         long headroom = now.freeBytes - neededBytes - margin;
-        final long cleaningRoom = Headroom.cleaningBytes(limits, now) + Math.max(0, headroom) / 2;
-        plan.cleaningBytesMax = Headroom.canCompact(limits, now) ? cleaningRoom : 0;
+        plan.cleaningBytesMax = Headroom.cleaningBytesMax(limits, now, headroom);
+        final boolean keepsMoreThanItMust = limits.mayDropFallback() && !now.isFallbackDropped;
+        final boolean isSettled = !now.isWriting && now.writingBytes == 0 && !keepsMoreThanItMust;
+        final long capacityLeft = Headroom.capacityLeftBytes(limits, now, margin);
+        final boolean isAtCapacity = now.isFull ? capacityLeft < margin / 2 : isSettled && capacityLeft < 0;
         final long logMargin = Headroom.marginBytes(limits, now.logFreeBytes + now.logUsedBytes);
         if (now.isLogApart && (double)(now.logFreeBytes - logMargin) / logMargin < (double)headroom / margin) {
             margin = logMargin;
             headroom = now.logFreeBytes - logMargin;
         }
         plan.headroomBytes = now.isLogFull ? Math.min(0, headroom) : headroom;
-        plan.isShortOfSpace = plan.headroomBytes < Headroom.lowWaterBytes(margin);
+        plan.isShortOfSpace = isAtCapacity || plan.headroomBytes < Headroom.lowWaterBytes(margin);
 
         chooseAction(limits, now, margin, plan);
         final boolean isReclaiming = !now.isFailing && (now.isWriting || now.isFreeing || plan.action != Plan.Action.NONE);
-        plan.isFull = now.isFull ? headroom < margin / 4 : headroom < -margin / 2 || headroom <= 0 && !isReclaiming;
+        final boolean isExhausted = headroom <= 0 && !isReclaiming || headroom < -margin && !now.isFreeing;
+        plan.isFull = isAtCapacity || (now.isFull ? headroom < margin / 4 : isExhausted);
         // The log waits for a snapshot only if that makes room. Otherwise it must be able to take the deletes that will.
         plan.reservedBytes = now.isLogApart || now.isFailing ? 0 : isReclaiming || headroom > 0 ? neededBytes : now.nextDirtyBytes;
         limitWriters(limits, now, margin, plan);
@@ -75,14 +82,15 @@ public final class Planner {
             plan.reason = Reason.SPACE;
             return;
         }
-        plan.reason = snapshotReason(limits, now, margin, plan);
-        if (plan.reason != Reason.NONE) {
-            plan.action = Plan.Action.SNAPSHOT;
-            return;
-        }
-        plan.reason = compactionReason(limits, now, margin, plan);
-        if (plan.reason != Reason.NONE) {
+        final Reason snapshot = snapshotReason(limits, now, margin, plan);
+        final Reason compaction = compactionReason(limits, now, margin, plan);
+        // Snapshots take the steps of a compaction once it has begun, so that comes first.
+        if (compaction != Reason.NONE && (snapshot == Reason.NONE || compaction == Reason.SPACE && !now.isCompacting)) {
             plan.action = Plan.Action.COMPACT;
+            plan.reason = compaction;
+        } else if (snapshot != Reason.NONE) {
+            plan.action = Plan.Action.SNAPSHOT;
+            plan.reason = snapshot;
         } else if (now.isFallbackDropped && !plan.isShortOfSpace && Headroom.fitsFallback(limits, now)) {
             plan.action = Plan.Action.KEEP_FALLBACK;
         }
@@ -108,7 +116,8 @@ public final class Planner {
         if (now.isCacheDirty) {
             return Reason.DIRTY;
         }
-        if (plan.isShortOfSpace && now.nextDirtyBytes + now.logBytes + now.shrunkBytes >= Math.max(margin / 8, plan.headroomBytes / 2)) {
+        final long dueBytes = Math.max(margin / 8, now.isFull ? 0 : plan.headroomBytes / 2);
+        if (plan.isShortOfSpace && now.nextDirtyBytes + now.logBytes + now.shrunkBytes >= dueBytes) {
             return Reason.SPACE;
         }
         final boolean isWorthIt = isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes);
@@ -178,9 +187,12 @@ public final class Planner {
             final double afterBytes = (REPLAY_SLOW * limits.replayNs() - now.replayNs) * bytesPerNs;
             limit(plan, Reason.REPLAY, afterBytes, (limits.replayNs() - now.replayNs) * bytesPerNs);
         }
-        final double costPerByte = Math.max(HEADROOM_PER_LOG_BYTE_MIN, 1 + 2.0 * now.dirtyBytes / Math.max(now.logBytes, limits.unitBytes() / 16.0));
-        // A full volume takes only deletes, which may use the margin.
-        final long lowest = plan.isFull ? -margin : -margin / 4;
+        final double sampleBytes = limits.unitBytes() / 16.0;
+        final double dirtyPerByte = now.isWriting && now.nextLogBytes > sampleBytes ? (double)now.nextDirtyBytes / now.nextLogBytes :
+            now.dirtyBytes / Math.max(now.logBytes, Math.max(1, sampleBytes));
+        final double costPerByte = Math.max(HEADROOM_PER_LOG_BYTE_MIN, 1 + 2 * dirtyPerByte);
+        // A full volume takes only deletes, which may use most of the margin.
+        final long lowest = plan.isFull ? -margin / 4 * 3 : -margin / 4;
         limit(plan, Reason.SPACE, (plan.headroomBytes - lowest - 2 * margin) / costPerByte, (plan.headroomBytes - lowest) / costPerByte);
     }
 
@@ -189,7 +201,8 @@ public final class Planner {
             plan.slowReason = reason;
             plan.slowAfterBytes = (long)Math.max(0, afterBytes);
             plan.slowUntilBytes = (long)Math.max(0, untilBytes);
-            plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) / 16);
+            final long floorNs = reason == Reason.SPACE ? SPACE_FLOOR_NS : REPLAY_FLOOR_NS;
+            plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(floorNs, 16 * plan.horizonNs));
         }
     }
 

@@ -44,8 +44,10 @@ final class WriteThrottle {
     private long lastBatchNs;
     private long logBytesBefore;
     private long logBytesMax;
-    private double nsPerLogByte;
-    private long paidUntilNs;
+    /** Bytes that were applied ahead of the write limit's rate. */
+    private double debtBytes;
+    private long paidAtNs;
+    private long appliedAtNs;
     private boolean isLimited;
     private boolean isStalled;
     private long stalledAtNs;
@@ -85,14 +87,14 @@ final class WriteThrottle {
             return true;
         }
         final long nowNs = clock.nanoTime();
-        if (!isLimited || nowNs - paidUntilNs > 0) {
-            paidUntilNs = nowNs;
-        }
-        isLimited = true;
         final long roomBytes = Math.max(limit.roomBytesMin, limit.untilBytes - logBytes);
-        nsPerLogByte = (double)limit.horizonNs / roomBytes;
+        final double bytesPerNs = (double)roomBytes / Math.max(1, limit.horizonNs);
+        final boolean isForgiven = !isLimited || nowNs - appliedAtNs >= PAUSE_MAX_NS;
+        debtBytes = isForgiven ? 0 : Math.max(0, debtBytes - (nowNs - paidAtNs) * bytesPerNs);
+        paidAtNs = nowNs;
+        isLimited = true;
         logBytesMax = logBytes + roomBytes / BATCHES_PER_ROOM;
-        return paidUntilNs - nowNs < DEBT_MAX_NS;
+        return debtBytes <= DEBT_MAX_NS * bytesPerNs;
     }
 
     private boolean hasDirtyRoom() {
@@ -142,7 +144,8 @@ final class WriteThrottle {
 
     void endBatch(final long logBytes) {
         if (isLimited) {
-            paidUntilNs += (long)Math.min(PAUSE_MAX_NS, nsPerLogByte * (logBytes - logBytesBefore));
+            debtBytes += logBytes - logBytesBefore;
+            appliedAtNs = paidAtNs;
         }
         lastBatchBytes = isPacing ? cache.dirtyBytes() - dirtyBytesBefore : 0;
         if (isPacing) {

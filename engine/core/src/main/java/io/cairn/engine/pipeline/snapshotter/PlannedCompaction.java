@@ -21,6 +21,7 @@ final class PlannedCompaction {
     /** Another compaction up to this index would find nothing to do. */
     private long completedIndex;
     private long failuresBefore;
+    private boolean wasFallbackDropped;
     private boolean hasFailed;
     private long failedNs;
 
@@ -42,8 +43,11 @@ final class PlannedCompaction {
             }
         }
         isRunning &= !isRequestRunning;
+        // The same chain needs another cycle once a fallback is kept again.
+        completedIndex = now.isFallbackDropped == wasFallbackDropped ? completedIndex : 0;
+        wasFallbackDropped = now.isFallbackDropped;
         hasFailed &= nowNs - failedNs < RETRY_NS;
-        now.isCompacting = isRunning;
+        now.isCompacting = isRunning || isRequestRunning;
         now.isCompactionBarred = isRequestRunning || hasFailed || !isRunning && store.newestIndex() == completedIndex;
     }
 

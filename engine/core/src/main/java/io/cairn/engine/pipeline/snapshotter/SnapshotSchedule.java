@@ -58,6 +58,7 @@ final class SnapshotSchedule {
     private long measuredBytes = -1;
     private long measuredIndex = -1;
     private boolean wasCompacting;
+    private boolean wasFallbackDropped;
 
     SnapshotSchedule(
         final NodeSettings settings, final NodeStorage storage, final VolumeUpkeep volume, final PipelinePositions positions,
@@ -158,8 +159,9 @@ final class SnapshotSchedule {
         now.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, now.liveBytes - stateBytes);
         // These walk the chains, so they are computed only when the snapshots have changed.
         if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex ||
-            now.isCompacting != wasCompacting) {
+            now.isCompacting != wasCompacting || now.isFallbackDropped != wasFallbackDropped) {
             wasCompacting = now.isCompacting;
+            wasFallbackDropped = now.isFallbackDropped;
             measuredBytes = store.allBytes();
             measuredIndex = store.releasableIndex() + store.newestIndex();
             now.deadBytes = store.upkeep().deadBytes();
