@@ -19,7 +19,8 @@ import java.util.List;
 final class EngineTargets {
     static final List<Class<? extends FuzzTarget>> ALL = List.of(
         MessageFuzz.class, HelloFuzz.class, ClientMessageFuzz.class, AdminFuzz.class, ConfigurationFuzz.class, TransferFuzz.class,
-        CommandFuzz.class, ReplyFuzz.class, LogFuzz.class, SnapshotFuzz.class, NodeFilesFuzz.class, SettingsFuzz.class, CountersFuzz.class);
+        CommandFuzz.class, ReplyFuzz.class, LogFuzz.class, SnapshotFuzz.class, PageRecordFuzz.class, ChainFuzz.class,
+        NodeFilesFuzz.class, SettingsFuzz.class, CountersFuzz.class);
 
     private EngineTargets() {
     }

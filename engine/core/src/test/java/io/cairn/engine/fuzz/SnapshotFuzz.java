@@ -65,7 +65,7 @@ public final class SnapshotFuzz implements FuzzTarget {
     private final UnsafeBuffer command = MachineFixture.buffer(1 << 14);
     private final Reply reply = new Reply().wrap(MachineFixture.buffer(1 << 14), 0, 1 << 14);
 
-    /** With snapshots of its own: a full one, one built on it, one of a machine with files. */
+    /** With snapshots of its own: a full one of format 2, a compressed one built on it, one of a machine with files. */
     public SnapshotFuzz() {
         try (SnapshotStore store = new SnapshotStore(context(base, true).conclude());
             MachineFixture machine = new MachineFixture(PAGE_SIZE, PAGES_MAX)) {
@@ -102,7 +102,8 @@ public final class SnapshotFuzz implements FuzzTarget {
         digests.add(machine.digest(true));
         machine.freeze();
         final SnapshotWriter writer = store.begin(new SnapshotRequest(index, 1, 1_000 + index).pages(machine.tables(), machine.tables().pinNewest())
-            .machineSnapshot(files).createdMs(5_000 + index).configuration(new byte[] {1, 2}).incremental(true));
+            .machineSnapshot(files).createdMs(5_000 + index).configuration(new byte[] {1, 2}).incremental(true)
+            .formatVersionMax(store.list().isEmpty() ? 2 : SnapshotManifest.FORMAT_VERSION));
         for (int i = 0; !writer.isDone(); i++) {
             writer.doWork(i);
         }
@@ -268,7 +269,7 @@ public final class SnapshotFuzz implements FuzzTarget {
      * @param edits to write with.
      * @param dir   of the snapshots.
      */
-    private record SnapshotSeal(SimulatedStorageIo disk, DiskEdits edits, Path dir) {
+    record SnapshotSeal(SimulatedStorageIo disk, DiskEdits edits, Path dir) {
         private static final UnsafeBuffer FOLD = new UnsafeBuffer(ByteBuffer.allocateDirect(8));
 
         void sealAll() {
@@ -285,7 +286,9 @@ public final class SnapshotFuzz implements FuzzTarget {
             final Path pages = snapshot.resolve("pages.dat");
             final Path index = snapshot.resolve("pages.idx");
             if (disk.exists(pages) && disk.exists(index) && disk.sizeOf(index) >= BLOCK) {
-                final UnsafeBuffer head = edits.read(index, 0, BLOCK);
+                // A copy, because the next read uses the same buffer.
+                final UnsafeBuffer head = new UnsafeBuffer(new byte[BLOCK]);
+                head.putBytes(0, edits.read(index, 0, BLOCK), 0, BLOCK);
                 final boolean isIncremental = head.getInt(12, ByteOrder.LITTLE_ENDIAN) == 1;
                 final int pageCount = Math.min(1 << 10, Math.max(0, head.getInt(20, ByteOrder.LITTLE_ENDIAN)));
                 final int words = (pageCount + 63) / 64;
@@ -293,19 +296,28 @@ public final class SnapshotFuzz implements FuzzTarget {
                 for (int i = 0; i < words; i++) {
                     stored[i] = head.getLong(80 + 8 * (isIncremental ? words + i : i), ByteOrder.LITTLE_ENDIAN);
                 }
-                int rank = 0;
+                final boolean isDense = isIncremental || head.getInt(8, ByteOrder.LITTLE_ENDIAN) > 1;
+                int at = 80 + 8 * words * (isIncremental ? 2 : 1);
+                int position = BLOCK;
                 for (int page = 0; page < pageCount; page++) {
-                    final int at = 80 + 8 * words * (isIncremental ? 2 : 1) + 4 * rank;
                     if ((stored[page / 64] >>> page & 1) != 0 && at < BLOCK - 12) {
-                        final int position = BLOCK + PAGE_SIZE * (isIncremental || head.getInt(8, ByteOrder.LITTLE_ENDIAN) > 1 ? rank : page);
-                        edits.putInt(index, at, Crc32c.compute(edits.read(pages, position, PAGE_SIZE), 0, PAGE_SIZE));
-                        rank++;
+                        final int length =
+                            stride(head) == 4 ? PAGE_SIZE : Math.min(PAGE_SIZE, head.getChar(at + 4, ByteOrder.LITTLE_ENDIAN));
+                        final UnsafeBuffer record = edits.read(pages, isDense ? position : BLOCK + PAGE_SIZE * page, PAGE_SIZE);
+                        edits.putInt(index, at, Crc32c.compute(record, 0, length));
+                        at += stride(head);
+                        position += length;
                     }
                 }
             }
             if (disk.exists(pages)) {
                 edits.putInt(pages, BLOCK - 4, Crc32c.compute(edits.read(pages, 0, BLOCK), 0, BLOCK - 4));
             }
+        }
+
+        /** Bytes for each page in an index: its checksum and, from format 3 on, its length and encoding. */
+        private static int stride(final UnsafeBuffer head) {
+            return head.getInt(8, ByteOrder.LITTLE_ENDIAN) < 3 ? 4 : 8;
         }
 
         private int sealBlocks(final Path file) {
@@ -330,7 +342,7 @@ public final class SnapshotFuzz implements FuzzTarget {
                 read.getBytes(0, head);
                 final UnsafeBuffer copy = new UnsafeBuffer(head);
                 for (int i = 0; i < count; i++) {
-                    final int at = 80 + 8 * words * (isIncremental ? 2 : 1) + 4 * i;
+                    final int at = 80 + 8 * words * (isIncremental ? 2 : 1) + stride(copy) * i;
                     checksum = fold(checksum, at < BLOCK - 12 ? copy.getInt(at, ByteOrder.LITTLE_ENDIAN) : 0);
                 }
             }
