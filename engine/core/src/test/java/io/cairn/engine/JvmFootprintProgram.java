@@ -15,6 +15,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -33,6 +34,7 @@ public final class JvmFootprintProgram {
         }
         run(dir, Integer.parseInt(arguments[0]), 2_000);
         System.out.println("fallbacks=" + Fallbacks.taken().stream().map(Fallbacks.Fallback::name).toList());
+        System.out.println("temporary=" + Arrays.toString(new File(System.getProperty("java.io.tmpdir")).list()));
         System.out.println("dump=" + new WalInspector(new MappedStorageIo(), dir).hexDump(dir.resolve("0/wal/identity"), 0, 8).contains("CAIRNIDN"));
         final Module base = Object.class.getModule();
         System.out.println(

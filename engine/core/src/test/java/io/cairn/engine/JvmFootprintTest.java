@@ -41,6 +41,19 @@ final class JvmFootprintTest {
         assertEquals("[native-code]", run("1", "-Djffi.extract.dir=" + unusable).getProperty("fallbacks"));
     }
 
+    @Test
+    void shouldCompressInJavaWithoutATemporaryDirectory() throws IOException, InterruptedException {
+        final Path unusable = Files.createFile(dir.resolve("file")).resolve("directory");
+        assertTrue(run("1", "-Djava.io.tmpdir=" + unusable).getProperty("fallbacks").contains("lz4"));
+    }
+
+    @Test
+    void shouldKeepNoTemporaryFileThatAKillWouldLeaveBehind() throws IOException, InterruptedException {
+        final Properties results = run("1", "-Djava.io.tmpdir=" + Files.createDirectory(dir.resolve("tmp")));
+        assertEquals("[]", results.getProperty("fallbacks"));
+        assertEquals("[]", results.getProperty("temporary"));
+    }
+
     private static long number(final Properties results, final String name) {
         return Long.parseLong(results.getProperty(name));
     }

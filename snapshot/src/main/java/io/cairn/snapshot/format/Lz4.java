@@ -5,11 +5,18 @@ import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
 /**
  * The LZ4 implementation: native where its library loads, otherwise pure Java. Both write the same format. Only calls that every release of lz4-java
  * has are used, because Kafka may bring another one.
  */
 final class Lz4 {
+    private static final Path MAPPINGS = Path.of("/proc/self/maps");
     private static final LZ4Factory FACTORY = factory();
 
     static final LZ4Compressor COMPRESSOR = FACTORY.fastCompressor();
@@ -21,11 +28,30 @@ final class Lz4 {
 
     private static LZ4Factory factory() {
         try {
-            return LZ4Factory.nativeInstance();
+            final LZ4Factory factory = LZ4Factory.nativeInstance();
+            deleteExtractedLibrary();
+            return factory;
         } catch (final LinkageError | AssertionError | RuntimeException unavailable) {
             Fallbacks.report("lz4", "the native LZ4 library did not load (" + unavailable + "), so pages are compressed more slowly, in Java;" +
                 " set java.io.tmpdir to a writable directory that allows execution");
             return LZ4Factory.safeInstance();
+        }
+    }
+
+    /**
+     * lz4-java deletes its temporary copy only at an orderly exit, and never one that has a lock file, so each killed process would leave one
+     * behind. A library that is loaded no longer needs its file.
+     */
+    private static void deleteExtractedLibrary() {
+        try (Stream<String> mappings = Files.lines(MAPPINGS, StandardCharsets.ISO_8859_1)) {
+            for (final String mapping : mappings.filter(line -> line.contains("/liblz4-java-") && line.endsWith(".so")).toList()) {
+                final String library = mapping.substring(mapping.indexOf('/'));
+                if (Files.deleteIfExists(Path.of(library + ".lck"))) {
+                    Files.deleteIfExists(Path.of(library));
+                }
+            }
+        } catch (final IOException | RuntimeException leftForTheExit) {
+            // As on a system without /proc.
         }
     }
 }
