@@ -2,8 +2,10 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.node.storage.SimulationHooks;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -21,6 +23,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class FullDiskTest {
     private static final Path DATA = Path.of("/data");
+    private static final int SNAPSHOTTER = 4;
     private static final int MEMBERS = 3;
     private static final int VALUE_LENGTH = 1_000;
     private static final int CYCLES_MAX = 400_000;
@@ -34,6 +37,7 @@ final class FullDiskTest {
     private long timeMs = 1_700_000_000_000L;
     private int status;
     private boolean answered;
+    private boolean isSnapshotterBlocked;
 
     @AfterEach
     void close() {
@@ -55,7 +59,7 @@ final class FullDiskTest {
             .dataDirectory(DATA)
             .storageIo(disks[id])
             .handDriven(random.nextLong())
-            .clocks(() -> timeMs++, () -> timeMs * 1_000_000L)
+            .clocks(() -> timeMs++, new Clock())
             .cluster(cluster)
             .profile("small")
             .set("threading.mode", "invoker")
@@ -154,6 +158,8 @@ final class FullDiskTest {
             disks[id].capacityBytes(Path.of("/log"), 600_000);
             launch(id);
         }
+        // Otherwise snapshots make room in time.
+        isSnapshotterBlocked = true;
         long number = 0;
         while (put(leader(), number) == ReplyStatus.OK) {
             number++;
@@ -170,11 +176,24 @@ final class FullDiskTest {
             final long written = number;
             driveUntil("what was acknowledged is not applied", () -> members[leader()].appliedIndex() >= written);
         }
+        isSnapshotterBlocked = false;
         for (int i = 0; i < 1_000; i++) {
             final long next = number + i;
             for (int tries = 0; put(leader(), next) != ReplyStatus.OK; tries++) {
                 assertTrue(tries < 10_000, "no snapshot makes room");
             }
+        }
+    }
+
+    private final class Clock implements NanoClock, SimulationHooks {
+        @Override
+        public long nanoTime() {
+            return timeMs * 1_000_000L;
+        }
+
+        @Override
+        public boolean isBlocked(final int agent) {
+            return isSnapshotterBlocked && agent == SNAPSHOTTER;
         }
     }
 }

@@ -114,6 +114,11 @@ public final class RaftCore {
         sickness.onHealth(health);
     }
 
+    /** While it {@link #acceptsCommands}: its volume has no room for one. @return true if a healthy member is to lead instead. */
+    public boolean onVolumeFull() {
+        return sickness.onVolumeFull();
+    }
+
     /** @return where the owner reports changes of its log. */
     public LogEvents log() {
         return logEvents;

@@ -70,11 +70,25 @@ final class SickMember {
             roles.stepDown();
             return true;
         }
+        transfer(successor);
+        return false;
+    }
+
+    /**
+     * A command is about to be refused for lack of space. The first transfer of a term does not wait then, so that clients are redirected instead.
+     *
+     * @return true if another member is to lead.
+     */
+    boolean onVolumeFull() {
+        final int successor = triedTerm == state.term ? RaftState.NONE : leader.fitSuccessor();
+        return successor != RaftState.NONE && Quorum.isWon(state.membership, leader.heardPeers() | 1L << state.selfId) && transfer(successor);
+    }
+
+    private boolean transfer(final int successor) {
         triedTerm = state.term;
         transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << doublings);
         doublings = Math.min(DOUBLINGS_MAX, doublings + 1);
-        leader.transfer(successor);
-        return false;
+        return leader.transfer(successor) == Proposal.ACCEPTED;
     }
 
     /** The election timer has expired. @return true if this member lets the others go first. */

@@ -1,6 +1,5 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;

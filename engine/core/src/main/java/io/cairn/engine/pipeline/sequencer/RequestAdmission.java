@@ -1,6 +1,5 @@
 package io.cairn.engine.pipeline.sequencer;
 
-import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.cluster.replication.Configurations;
 import io.cairn.engine.cluster.replication.MemberCore;
@@ -266,7 +265,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.TOO_LARGE);
         }
         if (reservedPages > 0 && lacksRoomToGrow(type)) {
-            return reject(clientId, correlationId, ReplyStatus.NO_SPACE);
+            // A successor must be sent every entry.
+            tail.publish();
+            return reject(clientId, correlationId, core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE);
         }
         if (!hasPendingRoom()) {
             return false;
