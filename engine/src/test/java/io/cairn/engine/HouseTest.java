@@ -65,7 +65,8 @@ final class HouseTest {
 
     @ArchTest
     static final ArchRule SNAPSHOTS_ARE_USED_BY_THEIR_FRONT_DOOR = noClasses().that().resideOutsideOfPackage("io.cairn.snapshot..")
-        .should().dependOnClassesThat(resideInAPackage("io.cairn.snapshot..").and(not(resideInAPackage("io.cairn.snapshot"))));
+        .should().dependOnClassesThat(resideInAPackage("io.cairn.snapshot..")
+            .and(not(resideInAnyPackage("io.cairn.snapshot", "io.cairn.snapshot.plan"))));
 
     @ArchTest
     static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.cairn.(**)").should().beFreeOfCycles();

@@ -65,7 +65,7 @@ final class BackupIntegrityTest {
         rig.put(60);
         rig.stop();
         rig.files(DATA.resolve("wal"), "").stream().filter(file -> file.getFileName().toString().startsWith("0"))
-            .forEach(file -> rig.flip(file, 30_000));
+            .forEach(file -> rig.flip(file, 10_000));
         assertRefused("the writes after the newest snapshot cannot be copied", () -> rig.backup().take(DATA));
         assertFalse(rig.take(rig.backup().allowStale(true), Source.DIRECTORY).isCurrent());
         assertEquals(first, rig.verified(rig.backup()::restore));

@@ -105,10 +105,14 @@ final class BackupRig implements AutoCloseable {
     }
 
     Backup.Report take(final Backup backup, final Source source) {
+        return take(backup, source, engine, directory, this::step);
+    }
+
+    static Backup.Report take(final Backup backup, final Source source, final StorageEngine engine, final Path directory, final Runnable step) {
         switch (source) {
-            case ENGINE -> backup.take(engine.backupSource(), this::step);
+            case ENGINE -> backup.take(engine.backupSource(), step);
             case DIRECTORY -> backup.take(directory);
-            default -> backup.take(least -> BackupSession.open(engine.backupSource(), least, this::step), null, this::step);
+            default -> backup.take(least -> BackupSession.open(engine.backupSource(), least, step), null, step);
         }
         return backup.report();
     }

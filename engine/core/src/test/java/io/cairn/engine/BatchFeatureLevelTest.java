@@ -57,7 +57,7 @@ final class BatchFeatureLevelTest {
 
             cluster.advertise(1, FeatureLevel.CURRENT);
             cluster.driveFor(1_000);
-            assertEquals(2, cluster.takeSnapshot(1).formatVersion());
+            assertEquals(3, cluster.takeSnapshot(1).formatVersion());
             batches.forEach(batch -> assertEquals(ReplyStatus.OK, write(cluster, batch)));
             cluster.awaitEqualStates();
         }

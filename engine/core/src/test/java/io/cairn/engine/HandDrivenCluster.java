@@ -41,6 +41,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class HandDrivenCluster implements AutoCloseable {
     private static final int CYCLES_MAX = 2_000_000;
+    private static final int ATTEMPTS_MAX = 100;
     private static final int KEY_LENGTH = 16;
 
     private final Path dir;
@@ -381,9 +382,13 @@ final class HandDrivenCluster implements AutoCloseable {
     }
 
     private void propose(final List<PendingChange.Edit> edits) {
-        final int[] verdict = {Integer.MIN_VALUE};
-        members[leader()].control().change(new PendingChange(edits, false, (text, code) -> verdict[0] = code));
-        driveUntil("the change is taken: " + edits, () -> verdict[0] != Integer.MIN_VALUE);
+        final int[] verdict = {Proposal.CHANGE_PENDING};
+        // Like a client, it tries again while the leader is raising the feature level.
+        for (int attempt = 0; attempt < ATTEMPTS_MAX && verdict[0] == Proposal.CHANGE_PENDING; attempt++) {
+            verdict[0] = Integer.MIN_VALUE;
+            members[leader()].control().change(new PendingChange(edits, false, (text, code) -> verdict[0] = code));
+            driveUntil("the change is taken: " + edits, () -> verdict[0] != Integer.MIN_VALUE);
+        }
         assertEquals(Proposal.ACCEPTED, verdict[0]);
     }
 

@@ -253,6 +253,7 @@ final class MemberDamageTest {
 
     /** All configuration entries at once, among them the joint ones: what the members are must be learned from the others. */
     @Test
+    @Tag("full")
     void shouldRepairAllEntriesOfOneKindAtOnce() {
         stop(false);
         final List<RecordSummary> records = records();
@@ -330,6 +331,7 @@ final class MemberDamageTest {
     }
 
     @Test
+    @Tag("full")
     void shouldGoOnWithOneWholeCopyOfAPromise() {
         for (final boolean isKilled : new boolean[] {false, true}) {
             for (int page = 0; page < 8; page++) {
@@ -362,6 +364,7 @@ final class MemberDamageTest {
 
     /** The entry that says which cluster it is; a directory that founded the cluster has that in a file as well. */
     @Test
+    @Tag("full")
     void shouldLearnItsClusterAgainWhereItWasTakenUpBlank() {
         refuses("every segment is lost", () -> segments().forEach(file -> assertTrue(file.toFile().delete())));
         stop(false);
@@ -377,6 +380,7 @@ final class MemberDamageTest {
 
     /** Damage that a snapshot covered let the log begin in the middle of a segment; then the snapshot is gone, and what was left before. */
     @Test
+    @Tag("full")
     void shouldRefuseToStartWhereTheLogEndsBeforeItBegins() {
         cluster.takeSnapshot(VICTIM);
         stop(false);

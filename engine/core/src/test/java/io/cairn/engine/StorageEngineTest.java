@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -217,6 +218,7 @@ final class StorageEngineTest {
      * the ratio fire as if one megabyte were all there is.
      */
     @Test
+    @Tag("full")
     void shouldMeasureTheLogAgainstTheWholeChainOfTheNewestSnapshot() throws Exception {
         final List<String> names;
         try (StorageEngine engine = StorageEngine.launch(handDriven()); AsyncKeyValue client = engine.newClient()) {
@@ -253,6 +255,7 @@ final class StorageEngineTest {
 
     private static void putMegabyte(final StorageEngine engine, final AsyncKeyValue client, final int key) {
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[1 << 20]);
+        new SplittableRandom(key).nextBytes(buffer.byteArray());
         buffer.putInt(0, key);
         assertTrue(client.put(0, buffer, 0, Integer.BYTES, buffer, 0, buffer.capacity()) >= 0);
         while (client.poll((id, status, index, b, o, l) -> assertEquals(ReplyStatus.OK, status), 1) == 0) {

@@ -77,7 +77,7 @@ final class NewerVersionTest {
     }
 
     private static byte[] newerManifest(final byte[] bytes) {
-        final String text = new String(bytes, UTF_8).replace("format=2\n", "format=3\n");
+        final String text = new String(bytes, UTF_8).replace("format=3\n", "format=4\n");
         final String checked = text.substring(0, text.lastIndexOf("checksum="));
         return (checked + "checksum=" + String.format("%08x", crc(checked)) + "\n").getBytes(UTF_8);
     }
@@ -143,7 +143,7 @@ final class NewerVersionTest {
         refused(data, endpoint, "wal/\\d+-\\d+\\.wal", 0, 0, NewerVersionTest::newerSector);
         refused(data, endpoint, "wal/spare-\\d+\\.wal", 0, 0, NewerVersionTest::newerSector);
         refused(data, endpoint, "wal/stable", 0, 0, NewerVersionTest::newerPages);
-        refused(data, endpoint, "snapshots/[^/]+/MANIFEST", 3, 2, NewerVersionTest::newerManifest);
+        refused(data, endpoint, "snapshots/[^/]+/MANIFEST", 4, 3, NewerVersionTest::newerManifest);
         refused(data, endpoint, "founding", 2, 1, NewerVersionTest::newerFounding);
         refused(data, endpoint, "machine", 2, 1, NewerVersionTest::newerMachine);
     }

@@ -85,7 +85,9 @@ final class TransferTest {
 
     private void put(final BTree tree, final int number) {
         key.putLong(0, number);
-        value.putLong(0, random.nextLong());
+        for (int at = 0; at < 64; at += Long.BYTES) {
+            value.putLong(at, random.nextLong());
+        }
         tree.put(key, 0, 8, value, 0, 64);
     }
 
