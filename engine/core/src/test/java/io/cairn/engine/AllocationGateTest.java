@@ -65,6 +65,8 @@ final class AllocationGateTest {
             .set("threading.mode", mode)
             .set("durability", durability)
             .set("wal.segment.size", segmentSize)
+            // Where no roll is wanted, even the shortest segment must be longer than a round.
+            .set("wal.record.max", segmentSize.equals("64m") ? "4m" : "1m")
             .set("wal.segments.ahead", "4")
             .set("snapshot.trigger.bytes", "0")
             .set("snapshot.trigger.ratio", "0")
