@@ -33,6 +33,8 @@ public final class Measurements {
     /** Whether the log of an earlier run is being replayed. */
     public boolean isStarting;
     public boolean isLeading;
+    /** Whether another member is known to lead. */
+    public boolean isFollowing;
     public boolean isClosing;
     /** Whether a compaction is under way, and whether another would be in vain or in the way now. */
     public boolean isCompacting;

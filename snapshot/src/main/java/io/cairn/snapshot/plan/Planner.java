@@ -62,8 +62,9 @@ public final class Planner {
         final boolean isReclaiming = !now.isFailing && (now.isWriting || now.isFreeing || plan.action != Plan.Action.NONE);
         final boolean isExhausted = headroom <= 0 && !isReclaiming || headroom < -margin && !now.isFreeing;
         plan.isFull = isAtCapacity || (now.isFull ? headroom < margin / 4 : isExhausted);
-        // The log waits for a snapshot only if that makes room. Otherwise it must be able to take the deletes that will.
-        plan.reservedBytes = now.isLogApart || now.isFailing ? 0 : isReclaiming || headroom > 0 ? neededBytes : now.nextDirtyBytes;
+        // A follower cannot refuse growth, so it falls behind instead. A leader's log must be able to take the deletes that make room.
+        final boolean logWaits = isReclaiming || headroom > 0 || now.isFollowing;
+        plan.reservedBytes = now.isLogApart || now.isFailing && !now.isFollowing ? 0 : logWaits ? neededBytes : now.nextDirtyBytes;
         limitWriters(limits, now, margin, plan);
         plan.isUnthrottled = now.isClosing || plan.isShortOfSpace ||
             now.isWriting && (now.isCacheDirty || now.hasTooManyCopies || plan.slowAfterBytes == 0 || isLate(limits, now));
@@ -178,11 +179,12 @@ public final class Planner {
         plan.slowRoomBytesMin = 1;
         final double leftNs = now.isWriting && now.progress > HEAD_START ? now.writingNs * (1 - now.progress) / now.progress : now.durationNs;
         plan.horizonNs = HORIZON_MIN_NS + (long)leftNs;
-        if (now.isFailing || now.isStarting || now.isClosing) {
+        if (now.isStarting || now.isClosing) {
             return;
         }
-        // A follower that applied more slowly would only have more to replay.
-        if (now.isLeading && limits.replayNs() > 0 && now.replayNs > 0 && isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
+        // A follower that applied more slowly would only have more to replay, and waiting is of no use while snapshots fail.
+        final boolean boundsReplay = now.isLeading && !now.isFailing;
+        if (boundsReplay && limits.replayNs() > 0 && now.replayNs > 0 && isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
             final double bytesPerNs = (double)now.logBytes / now.replayNs;
             final double afterBytes = (REPLAY_SLOW * limits.replayNs() - now.replayNs) * bytesPerNs;
             limit(plan, Reason.REPLAY, afterBytes, (limits.replayNs() - now.replayNs) * bytesPerNs);

@@ -311,6 +311,7 @@ public final class SnapshotterAgent implements Agent {
         }
         final Measurements now = schedule.now;
         now.isClosing = isClosing;
+        now.isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
         now.isFallbackNeeded = isClosing || isReceiving() || store.newestIndex() > positions.applied.get() || volume.hasFailedToVerify(nowNs);
         now.writingNs = nowNs - begunNs;
         now.hasTooManyCopies = state == State.WRITING && exceedsRateToSaveMemory && cache.hasTooManyCopies();
