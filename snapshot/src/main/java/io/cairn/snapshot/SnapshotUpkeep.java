@@ -209,6 +209,17 @@ public final class SnapshotUpkeep {
     }
 
     /**
+     * What a snapshot needs to be free besides its contents: headers, index, manifest, and the reserve that it leaves.
+     *
+     * @return bytes.
+     */
+    public long overheadBytes() {
+        final SnapshotManifest newest = shelf.newest();
+        final int pageCount = newest == null ? 0 : newest.pages().pageCount();
+        return context.spaceReserveBytes() + SnapshotBuild.overheadBytes(pageCount, pageCount);
+    }
+
+    /**
      * What a compaction would free in the newest chain. Any thread.
      *
      * @return bytes.
@@ -446,6 +457,21 @@ public final class SnapshotUpkeep {
         }
         for (final String name : shelf.damaged) {
             if (isOutlived(name) && !givenUp.contains(name)) {
+                remove(name);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Removes one of the snapshots that were set aside as damaged, to make room. Call it only while the intact ones and the log restore the state.
+     *
+     * @return false if there is none.
+     */
+    public boolean removeDamaged() {
+        for (final String name : shelf.damaged) {
+            if (!givenUp.contains(name)) {
                 remove(name);
                 return true;
             }

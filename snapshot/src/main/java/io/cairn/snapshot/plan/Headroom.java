@@ -61,7 +61,25 @@ final class Headroom {
 
     /** What must stay free on the volume of the snapshots. */
     static long neededBytes(final PlanLimits limits, final Measurements now) {
-        return now.unwrittenBytes + now.nextDirtyBytes + now.machineBytes + Math.max(0, cleaningBytes(limits, now) - now.copyingBytes);
+        return snapshotBytes(now) + now.overheadBytes + Math.max(0, cleaningBytes(limits, now) - now.copyingBytes);
+    }
+
+    /** What must be free to finish the snapshot in progress and to write the next one. */
+    static long snapshotBytes(final Measurements now) {
+        return now.unwrittenBytes + now.nextDirtyBytes + now.machineBytes + now.overheadBytes;
+    }
+
+    /**
+     * What the log must leave free. It would never get that room back, so it waits also while a failed snapshot backs off. It takes the room for
+     * cleaning only if it is full and nothing else will help it, and the rest only if no snapshot fits: deletes may then make one fit.
+     * A follower cannot refuse growth, so it falls behind instead.
+     */
+    static long reservedBytes(final PlanLimits limits, final Measurements now, final boolean isReclaiming) {
+        if (now.isLogApart || !now.isFollowing && now.isFailing && now.freeBytes < snapshotBytes(now)) {
+            return 0;
+        }
+        final boolean isStuck = !now.isFollowing && now.isLogFull && !isReclaiming && !now.isFailing && now.unappliedBytes == 0;
+        return isStuck ? snapshotBytes(now) : neededBytes(limits, now) + now.unappliedBytes;
     }
 
     /** Whether each volume has so much room that a fallback would not have to be given up again soon. */
@@ -76,6 +94,6 @@ final class Headroom {
     /** Whether a compaction can finish. */
     static boolean canCompact(final PlanLimits limits, final Measurements now) {
         final long roomBytes = mustKeepFallback(limits) ? now.cycleRoomBytes : now.cleaningRoomBytes;
-        return now.freeBytes - now.unwrittenBytes + now.copyingBytes > roomBytes;
+        return now.freeBytes - now.unwrittenBytes + now.copyingBytes > roomBytes + now.overheadBytes;
     }
 }

@@ -62,6 +62,10 @@ public final class Measurements {
     public boolean isLogFull;
     /** The most that the next snapshot, after any in progress, needs for changed pages. */
     public long nextDirtyBytes;
+    /** Log that is not applied yet, and will change about as many bytes of pages. */
+    public long unappliedBytes;
+    /** What any snapshot needs to be free besides its contents. */
+    public long overheadBytes;
     /** Of the snapshot or compaction step in progress: what is not written yet, what it copies from old files, and its whole size. */
     public long unwrittenBytes;
     public long copyingBytes;

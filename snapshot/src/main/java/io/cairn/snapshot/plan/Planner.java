@@ -62,10 +62,8 @@ public final class Planner {
         final boolean isReclaiming = !now.isFailing && (now.isWriting || now.isFreeing || plan.action != Plan.Action.NONE);
         final boolean isExhausted = headroom <= 0 && !isReclaiming || headroom < -margin && !now.isFreeing;
         plan.isFull = isAtCapacity || (now.isFull ? headroom < margin / 4 : isExhausted);
-        // A follower cannot refuse growth, so it falls behind instead. A leader's log must be able to take the deletes that make room.
-        final boolean logWaits = isReclaiming || headroom > 0 || now.isFollowing;
-        plan.reservedBytes = now.isLogApart || now.isFailing && !now.isFollowing ? 0 : logWaits ? neededBytes : now.nextDirtyBytes;
-        limitWriters(limits, now, margin, plan);
+        plan.reservedBytes = Headroom.reservedBytes(limits, now, isReclaiming);
+        limitWriters(limits, now, margin, isReclaiming, plan);
         plan.isUnthrottled = now.isClosing || plan.isShortOfSpace ||
             now.isWriting && (now.isCacheDirty || now.hasTooManyCopies || plan.slowAfterBytes == 0 || isLate(limits, now));
     }
@@ -172,7 +170,8 @@ public final class Planner {
     }
 
     /** Converts what is left of the replay bound and of the headroom into bytes of log, at the cost per byte since the newest snapshot. */
-    private static void limitWriters(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
+    private static void limitWriters(
+        final PlanLimits limits, final Measurements now, final long margin, final boolean isReclaiming, final Plan plan) {
         plan.slowReason = Reason.NONE;
         plan.slowAfterBytes = Long.MAX_VALUE / 4;
         plan.slowUntilBytes = Long.MAX_VALUE / 4;
@@ -195,7 +194,9 @@ public final class Planner {
         final double costPerByte = Math.max(HEADROOM_PER_LOG_BYTE_MIN, 1 + 2 * dirtyPerByte);
         // A full volume takes only deletes, which may use most of the margin.
         final long lowest = plan.isFull ? -margin / 4 * 3 : -margin / 4;
-        limit(plan, Reason.SPACE, (plan.headroomBytes - lowest - 2 * margin) / costPerByte, (plan.headroomBytes - lowest) / costPerByte);
+        // While nothing is reclaimed, waiting gains nothing: committed entries keep their log until they are applied and in a snapshot.
+        final long roomBytes = Math.max(plan.headroomBytes - lowest, isReclaiming ? Long.MIN_VALUE : margin / 8);
+        limit(plan, Reason.SPACE, (roomBytes - 2 * margin) / costPerByte, roomBytes / costPerByte);
     }
 
     private static void limit(final Plan plan, final Reason reason, final double afterBytes, final double untilBytes) {

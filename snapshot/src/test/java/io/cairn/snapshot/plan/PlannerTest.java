@@ -232,7 +232,7 @@ final class PlannerTest {
         now.nextDirtyBytes = MIB;
         now.isFull = planWithHeadroom(-MIB).isFull;
         assertTrue(now.isFull && plan().slowUntilBytes > MIB);
-        assertEquals(now.nextDirtyBytes, plan.reservedBytes, "the log may take the room for cleaning, since nothing is there to clean");
+        assertEquals(now.nextDirtyBytes + now.cleaningRoomBytes, plan.reservedBytes);
 
         now.shrunkBytes = 20 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
@@ -242,6 +242,35 @@ final class PlannerTest {
         now.isIdle = true;
         assertPlan(Action.COMPACT, Reason.SPACE);
         assertTrue(plan.cleaningBytesMax >= now.cleaningRoomBytes && plan.reservedBytes >= now.cleaningRoomBytes);
+    }
+
+    @Test
+    void shouldLetTheLogTakeTheReserveOnlyWhereNoSnapshotWillMakeRoom() {
+        limits = NO_FALLBACK;
+        now.nextDirtyBytes = 2 * MIB;
+        now.overheadBytes = MIB;
+        now.freeBytes = 3 * MIB;
+        now.isLogFull = true;
+        now.isFailing = true;
+        now.isBackingOff = true;
+        assertEquals(now.cleaningRoomBytes + 4 * MIB, plan().reservedBytes, "the next attempt needs its room");
+        now.freeBytes--;
+        assertEquals(0, plan().reservedBytes, "no snapshot fits");
+
+        now.isFailing = false;
+        now.entries = 0;
+        assertEquals(3 * MIB, plan().reservedBytes, "nothing else lets a delete in");
+        now.unappliedBytes = 5 * MIB;
+        assertEquals(now.cleaningRoomBytes + 9 * MIB, plan().reservedBytes, "what is logged will change pages");
+    }
+
+    @Test
+    void shouldLetTheApplierGoOnWhileNothingIsReclaimed() {
+        limits = NO_FALLBACK;
+        now.isFull = true;
+        assertTrue(planWithHeadroom(-MARGIN).slowUntilBytes > MIB);
+        now.isFreeing = true;
+        assertEquals(0, plan().slowUntilBytes);
     }
 
     @Test

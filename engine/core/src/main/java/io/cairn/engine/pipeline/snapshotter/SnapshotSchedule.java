@@ -164,6 +164,7 @@ final class SnapshotSchedule {
             wasFallbackDropped = now.isFallbackDropped;
             measuredBytes = store.allBytes();
             measuredIndex = store.releasableIndex() + store.newestIndex();
+            now.overheadBytes = store.upkeep().overheadBytes();
             now.deadBytes = store.upkeep().deadBytes();
             now.wasteBytes = store.upkeep().wasteBytes();
             now.machineBytes = store.newest().stream().flatMap(newest -> newest.files().stream())

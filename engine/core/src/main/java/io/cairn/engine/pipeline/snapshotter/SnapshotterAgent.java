@@ -359,6 +359,9 @@ public final class SnapshotterAgent implements Agent {
             answerWithNewest();
             return 1;
         }
+        if (!isReceiving() && volume.removeDamaged(nowNs) > 0) {
+            return 1;
+        }
         final int compacted = isReceiving() ? 0 : compaction.doWork(applied);
         if (plan.action == Plan.Action.SNAPSHOT) {
             begin(nowNs);

@@ -124,6 +124,8 @@ final class VolumeUpkeep {
         }
         now.unwrittenBytes = store.upkeep().unwrittenBytes();
         now.logUsedBytes = log.diskBytes();
+        // In whole segments. A follower logs what it is sent, however far its Applier lags.
+        now.unappliedBytes = Math.max(0, log.sizeBytesBefore(log.lastIndex()) - log.sizeBytesBefore(positions.applied.get() + 1));
         now.usedBytes = store.allBytes() + now.writingBytes + (isLogApart ? 0 : now.logUsedBytes);
     }
 
@@ -141,7 +143,9 @@ final class VolumeUpkeep {
 
     /** Between snapshots, while no received one is ahead of the log: on a short volume, the trailing log goes too. */
     void releaseTrailingLog(final long nowNs) {
-        final long index = Math.min(store.releasableIndex(), logNeededFrom.getAsLong());
+        // A member that is catching up can be sent another snapshot, but a full volume has no other remedy.
+        final boolean isExhausted = positions.headroomBytes.get() <= 0;
+        final long index = isExhausted ? store.releasableIndex() : Math.min(store.releasableIndex(), logNeededFrom.getAsLong());
         if (index > syncer.releaseBelow()) {
             syncer.requestRelease(index);
             releasedNs = nowNs;
@@ -149,6 +153,20 @@ final class VolumeUpkeep {
         if (index > syncer.relieveBelow()) {
             syncer.requestRelief(index);
         }
+    }
+
+    /**
+     * Between snapshots: damaged ones are kept for an operator only while they leave room to go on, or while nothing else restores the state.
+     *
+     * @return the amount of work done.
+     */
+    int removeDamaged(final long nowNs) {
+        final boolean isRestorable = log.firstIndex() <= store.newestIndex() + 1;
+        if (positions.headroomBytes.get() > 0 || !isRestorable || !store.upkeep().removeDamaged()) {
+            return 0;
+        }
+        onReleased(nowNs);
+        return 1;
     }
 
     /** A snapshot or a step of a compaction has begun or ended. */
