@@ -50,6 +50,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private int openRegions;
     private int writeBackOneOf;
     private boolean linksSupported = true;
+    private boolean countsOpenFiles;
 
     /**
      * An empty disk.
@@ -135,6 +136,17 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
+     * Says whether a deleted file takes room until it is closed, as on a real disk.
+     *
+     * @param value false at first.
+     * @return this.
+     */
+    public SimulatedStorageIo countsOpenFiles(final boolean value) {
+        countsOpenFiles = value;
+        return this;
+    }
+
+    /**
      * Lets the kernel write back some dirty sectors, and commit some directory changes, before one changing operation of so many, so that contents
      * that were overwritten before they were forced can survive.
      *
@@ -206,6 +218,22 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
      */
     public long fingerprint(final Path path) {
         return tree.find(path).fingerprint();
+    }
+
+    /**
+     * The content of a file, whatever faults are set.
+     *
+     * @param path of the file.
+     * @return the bytes in the page cache; none if there is no such file.
+     */
+    public byte[] bytesOf(final Path path) {
+        final SimulatedInode inode = tree.find(path);
+        if (inode == null || inode.isDirectory()) {
+            return new byte[0];
+        }
+        final byte[] bytes = new byte[(int)inode.content().size()];
+        inode.content().cache().getBytes(0, bytes);
+        return bytes;
     }
 
     /**
@@ -580,7 +608,10 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     private long freeBytes(final Path path) {
         final long mounted = mount == null ? 0 : tree.usedBytes(mount);
-        return Math.max(0, mount != null && path.startsWith(mount) ? mountCapacityBytes - mounted : capacityBytes - tree.usedBytes() + mounted);
+        if (mount != null && path.startsWith(mount)) {
+            return Math.max(0, mountCapacityBytes - mounted);
+        }
+        return Math.max(0, capacityBytes - tree.usedBytes(countsOpenFiles ? openFiles : List.of()) + mounted);
     }
 
     void handleOpened(final SimulatedContent content) {
@@ -639,6 +670,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         after.mountCapacityBytes = mountCapacityBytes;
         after.boots = boots;
         after.linksSupported = linksSupported;
+        after.countsOpenFiles = countsOpenFiles;
         return after;
     }
 

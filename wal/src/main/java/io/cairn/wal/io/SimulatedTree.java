@@ -64,8 +64,14 @@ final class SimulatedTree {
         return new SimulatedTree(survivor(onDisk.root, draw, survival, new IdentityHashMap<>()));
     }
 
-    long usedBytes() {
-        return usedBytes(root, new IdentityHashMap<>());
+    /** @param open files that count even if they were deleted. */
+    long usedBytes(final List<SimulatedContent> open) {
+        final Map<SimulatedContent, Boolean> seen = new IdentityHashMap<>();
+        long sum = usedBytes(root, seen);
+        for (final SimulatedContent content : open) {
+            sum += usedBytes(content, seen);
+        }
+        return sum;
     }
 
     /** Below a directory, which may be missing. */
@@ -217,12 +223,13 @@ final class SimulatedTree {
         inode.durableEntries().values().forEach(child -> forEachContent(child, action, seen));
     }
 
-    private static long usedBytes(final SimulatedInode inode, final Map<SimulatedInode, Boolean> seen) {
-        if (seen.put(inode, Boolean.TRUE) != null) {
-            return 0;
-        }
+    private static long usedBytes(final SimulatedContent content, final Map<SimulatedContent, Boolean> seen) {
+        return seen.put(content, Boolean.TRUE) == null ? content.allocated() : 0;
+    }
+
+    private static long usedBytes(final SimulatedInode inode, final Map<SimulatedContent, Boolean> seen) {
         if (!inode.isDirectory()) {
-            return inode.content().allocated();
+            return usedBytes(inode.content(), seen);
         }
         long sum = 0;
         for (final SimulatedInode child : inode.entries().values()) {

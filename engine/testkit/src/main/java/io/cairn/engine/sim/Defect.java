@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where, int firstSeed, Reduction reduction) {
     private static final String RAFT = "engine/core:io/cairn/engine/raft/";
     private static final String REPLICATION = "engine/core:io/cairn/engine/cluster/replication/";
-    private static final String CACHE = "snapshot:io/cairn/snapshot/cache/";
+    private static final String SNAPSHOT = "snapshot:io/cairn/snapshot/";
+    private static final String CACHE = SNAPSHOT + "cache/";
     private static final String EMBEDDED = "engine/core:io/cairn/engine/embedded/";
     private static final String PIPELINE = "engine/core:io/cairn/engine/pipeline/";
 
@@ -69,7 +70,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     /** All that must be caught. */
     static List<Defect> all() {
-        return Stream.of(common(), ofVariants(), rare()).flatMap(List::stream).toList();
+        return Stream.of(common(), ofVariants(), ofDiskSpace(), rare()).flatMap(List::stream).toList();
     }
 
     private static List<Defect> common() {
@@ -142,8 +143,6 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "isMember && !isStaleAllowed", "false", 60, mix -> mix.features().backupMeanNs() > 0),
             new Defect("leave-expired-keys-to-the-periodic-tick", PIPELINE + "sequencer/TickSchedule.java",
                 "admission.ticksDue() == 0 ||", "true ||", 60, mix -> mix.features().isExpiryBurst()),
-            new Defect("leave-the-tail-of-a-reused-page-file", "snapshot:io/cairn/snapshot/format/PageFileWriter.java", "pages.size() != length",
-                "pages.size() < length", 60, mix -> mix.cache().cachePages() > 0),
             new Defect("evict-a-dirty-page", CACHE + "CachedPages.java", "(isIdleOnly || state != CLEAN)", "isIdleOnly", 60,
                 mix -> mix.cache().cachePages() > 0),
             new Defect("leave-a-changed-page-clean", "fsm:io/cairn/fsm/page/PageArena.java", "memory.modify(pageId);", "", 60,
@@ -152,8 +151,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "(entry & STATE) != CLEAN &&", 60, mix -> mix.cache().cachePages() > 0),
             new Defect("forget-the-file-of-a-cached-page", CACHE + "CachedPages.java", "entry > 0 ? (entry & STATE) == CLEAN : isOnDisk(entry)",
                 "isOnDisk(entry)", 60, mix -> mix.cache().cachePages() > 0),
-            new Defect("serve-a-page-without-its-checksum", CACHE + "PageLocations.java", "failure == null && computed == stated && ",
-                "failure == null && ", 60,
+            new Defect("serve-a-page-without-its-checksum", SNAPSHOT + "format/PageDecoder.java", "computed != checksum", "false", 60,
                 // Other damage could flip an offset, and the defect would end the process.
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0),
             new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
@@ -173,7 +171,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "state.bufferedValue(version, tableId, key)", "null", 60, mix -> mix.variant().isSingleNode() && mix.variant().isPermanentKeys()),
             new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "TransactionTable.java",
                 "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode()),
-            new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", "snapshot:io/cairn/snapshot/CatalogReader.java",
+            new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "CatalogReader.java",
                 "        final Findings found = new Findings(name);",
                 "final Findings found = new Findings(name); final Path own = dir.resolve(name); " +
                     "try { SnapshotVerifier.readManifest(io, own, new Findings(name)); } catch (final io.cairn.wal.io.StorageException e) { " +
@@ -189,6 +187,34 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("switch-the-version-before-all-members-have-it", PIPELINE + "sequencer/RulesEntries.java",
                 "peers.commonVersion(configurations.current().membership().members(), nowNs)", "ownVersion", 60,
                 mix -> mix.variant().isUpgrade() && mix.members() > 1))
+            .map(Defect::withVariants).toList();
+    }
+
+    /** Compression, cleaning, the fallback and full volumes. */
+    private static List<Defect> ofDiskSpace() {
+        final Predicate<FaultMix> hasVolume = mix -> mix.variant().hasVolume() && mix.variant().isSingleNode();
+        final Predicate<FaultMix> hasLongChains = mix -> hasVolume.test(mix) || mix.variant().isLargeState() && mix.variant().isSingleNode();
+        final Predicate<FaultMix> restarts = mix -> mix.crashMeanNs() > 0 && mix.crashMeanNs() < 500 * Timeline.MS;
+        return Stream.of(
+            new Defect("drop-the-oldest-file-while-it-has-live-pages", SNAPSHOT + "Cleaning.java", "filter(depth -> keptBytes[depth] > 0)",
+                "filter(depth -> keptBytes[depth] > (depth == keptBytes.length - 1 ? 1_024 : 0))", 60, hasLongChains),
+            new Defect("copy-a-page-without-its-encoding", SNAPSHOT + "chain/ChainPages.java", "isRecord ? PageRecord.entry(place)",
+                "isRecord ? PageRecord.entry(PageRecord.RAW, length)", 60, hasLongChains),
+            new Defect("copy-a-page-without-its-checksum", SNAPSHOT + "chain/ChainPages.java", "record == 0 || computed != pages.checksum()",
+                "record == 0", 60, hasLongChains.and(restarts).and(FaultMix::hasSnapshotDamage)),
+            new Defect("share-a-file-with-the-fallback", SNAPSHOT + "SnapshotCatalog.java", "!Collections.disjoint(chain, other)", "false", 60,
+                hasLongChains.and(restarts)),
+            new Defect("give-up-a-fallback-that-was-asked-for", PIPELINE + "snapshotter/SnapshotSchedule.java", "hasFallback && !isExplicit",
+                "hasFallback", 60, hasVolume.and(mix -> DrawnSettings.of(mix).keepsFallback(false))),
+            new Defect("give-up-the-fallback-of-a-damaged-snapshot", PIPELINE + "snapshotter/VolumeUpkeep.java", "!store.isWhole(newest)", "false",
+                60, hasVolume.and(restarts).and(FaultMix::hasSnapshotDamage)),
+            new Defect("refuse-deletes-on-a-full-volume", PIPELINE + "sequencer/RequestAdmission.java",
+                "reservedPages > 0 && lacksRoomToGrow(type)", "lacksRoomToGrow(type)", 60, hasVolume),
+            new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/Planner.java",
+                "neededBytes = Headroom.neededBytes(limits, now);", "neededBytes = 0;", 60, hasVolume),
+            new Defect("let-the-log-take-the-room-of-a-failed-snapshot", SNAPSHOT + "plan/Headroom.java",
+                "now.isFailing && now.freeBytes < snapshotBytes(now)", "now.isFailing", 60,
+                mix -> mix.variant().hasVolume() && mix.variant().passingErrorMeanNs() > 0))
             .map(Defect::withVariants).toList();
     }
 

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 /**
  * The settings of one run that are drawn from its seed, as in Pebble's metamorphic tests: no invariant may depend on them.
  *
- * @param thresholdDivisor by which the size thresholds of snapshots and merges shrink, so that a state of kilobytes reaches them.
+ * @param thresholdDivisor by which the size thresholds of snapshots and cleaning shrink, so that a state of kilobytes reaches them.
  * @param values           by key; they override the fixed settings.
  */
 record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
@@ -19,7 +19,7 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             return new DrawnSettings(1, values);
         }
         final SplittableRandom random = new SplittableRandom(mix.variant().settings());
-        final boolean isLarge = mix.variant().isLargeState();
+        final boolean isLarge = mix.variant().isLargeState() || mix.variant().hasVolume();
         if (random.nextInt(3) > 0) {
             // The first value of each is the default.
             values.put("snapshot.trigger.entries", "50000000");
@@ -32,7 +32,10 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
         values.put("snapshot.chain.max", isLarge ? any(random, "64", "8", "8") : any(random, "64", "64", "8", "2", "1"));
         values.put("snapshot.incremental", Boolean.toString(isLarge || random.nextInt(6) > 0));
         values.put("snapshot.retain", any(random, "2", "2", "3"));
-        values.put("snapshot.fallback", any(random, "true", "true", "true", "false"));
+        final String fallback = any(random, "", "", "true", "false");
+        if (!fallback.isEmpty()) {
+            values.put("snapshot.fallback", fallback);
+        }
         values.put("snapshot.rate", any(random, "0", "64m", "8m"));
         values.put("snapshot.verify.structure", any(random, "false", "false", "true"));
         values.put("state.preload", any(random, "false", "false", "true"));
@@ -50,11 +53,26 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             values.put("state.page.size", pageSize);
             values.put("state.memory.max", "32m");
         }
+        if (mix.variant().hasVolume()) {
+            // Segments and the headers of files do not shrink, so the planner's margin must stay larger than they are, as on any real volume.
+            values.put("snapshot.chain.max", any(random, "8", "4"));
+            values.put("state.memory.max", "16m");
+            if (mix.weak() != 0 || mix.hasSnapshotDamage()) {
+                // A node that has used its fallback may lack the room for another, and then needs an operator if it may not do without.
+                values.remove("snapshot.fallback", "true");
+            }
+            return new DrawnSettings(random.nextBoolean() ? 32 : 64, values);
+        }
         return new DrawnSettings(1 << (11 + random.nextInt(4)), values);
     }
 
     private static String any(final SplittableRandom random, final String... choices) {
         return choices[random.nextInt(choices.length)];
+    }
+
+    /** @param hasRoom whether the volume was never short of space; if it was, only an explicit setting keeps the fallback. */
+    boolean keepsFallback(final boolean hasRoom) {
+        return Boolean.parseBoolean(values.getOrDefault("snapshot.fallback", Boolean.toString(hasRoom)));
     }
 
     /** Sets the fixed settings of a member, and then the drawn ones. */

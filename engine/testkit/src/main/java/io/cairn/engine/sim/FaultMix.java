@@ -227,6 +227,11 @@ record FaultMix(
             cache.pageFlipMeanNs() + cache.readErrorMeanNs() > 0;
     }
 
+    /** The checkers of the features and of an upgrade read the state at any moment, and expect no damaged page. */
+    boolean hasSnapshotDamage() {
+        return variant.isSnapshotDamage() && variant.isSingleNode() && !variant.isUpgrade() && !features.isMixedWrites();
+    }
+
     /** @return what the simulation of a seed draws. */
     static FaultMix of(final long seed) {
         return of(seed, Reduction.NONE);
@@ -239,12 +244,13 @@ record FaultMix(
     /** @return this mix without what its variant excludes. */
     FaultMix withVariant() {
         final boolean isSingle = variant.isSingleNode();
-        final boolean isLarge = variant.isLargeState();
+        final boolean isLarge = variant.isLargeState() || variant.hasVolume();
         // The checkers of the features copy the whole state again and again, and know only the key-value machine.
         final Features kept = isLarge || variant.isUpgrade() ? Features.NONE : features;
         // A version is switched only when every member is there with the new code.
         final boolean mayLoseMembers = !variant.isUpgrade();
-        final int pages = !isLarge ? cache.cachePages() : isSingle ? TWO_QUEUE_PAGES_MIN : 4 * cache.cachePages();
+        final int pages = variant.hasVolume() ? 16 * cache.cachePages() :
+            !isLarge ? cache.cachePages() : isSingle ? TWO_QUEUE_PAGES_MIN : 4 * cache.cachePages();
         return new FaultMix(
             isSingle ? 1 : members, clients, durability, loss, duplication, corruption, delay, delayMaxNs, latencyNs, refusal,
             isSingle ? 0 : partitionMeanNs, crashMeanNs, powerShare, midwayShare, pauseMeanNs, clockMeanNs, isClockDrifting, closeShare,

@@ -37,11 +37,16 @@ final class FinalChecks {
         clients = shared.clients();
     }
 
+    /** Starts the time that members get to recover by themselves. */
+    void begin() {
+        restartNs = timeline.nowNs() + RECOVERY_NS;
+        backlog = Long.MAX_VALUE;
+    }
+
     /** @return false if the cluster needs an operator to make progress, and its members say so. */
     boolean runUntilSettled() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
-        restartNs = timeline.nowNs() + RECOVERY_NS;
-        backlog = Long.MAX_VALUE;
+        begin();
         final long[] goal = new long[clients.size()];
         for (int i = 0; i < goal.length; i++) {
             goal[i] = clients.get(i).acknowledgedCount() + 5;
@@ -80,7 +85,13 @@ final class FinalChecks {
         }
     }
 
-    private boolean stepWithin(final long deadlineNs, final String otherwise) {
+    /**
+     * Runs one step.
+     *
+     * @param otherwise describes the failure if the deadline has passed.
+     * @return false if the deadline has passed because the cluster needs an operator.
+     */
+    boolean stepWithin(final long deadlineNs, final Object otherwise) {
         cluster.step();
         if (timeline.nowNs() >= restartNs) {
             restart(PassingErrors::hasHitProcess, Coverage.Event.RESTART_NEEDED_AFTER_ERRORS);
@@ -201,6 +212,9 @@ final class FinalChecks {
             }
         }
         shared.machine().verify(survivors.stream().map(SimulatedMember::id).toList());
+        if (cluster.volume != null) {
+            cluster.volume.verify(Rows.of(first));
+        }
         shared.features().verify(this::survivors);
     }
 

@@ -40,7 +40,7 @@ final class HeldViews {
         this.clock = clock;
         this.coverage = coverage;
         // Each view is read twice, from end to end.
-        meanNs = mix.bounds().viewMeanNs() * (mix.variant().isLargeState() ? 10 : 1);
+        meanNs = mix.bounds().viewMeanNs() * (mix.variant().isLargeState() || mix.variant().hasVolume() ? 10 : 1);
         final int all = mix.members() + mix.spares();
         views = new ReadView[all];
         engines = new StorageEngine[all];

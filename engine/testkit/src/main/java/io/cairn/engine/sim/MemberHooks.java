@@ -63,6 +63,7 @@ final class MemberHooks implements NanoClock, SimulationHooks {
             case TIME -> coverage.add(Coverage.Event.SNAPSHOT_BY_INTERVAL);
             case DIRTY -> coverage.add(Coverage.Event.SNAPSHOT_BY_DIRTY_PAGES);
             case REPLAY, IDLE -> coverage.add(Coverage.Event.SNAPSHOT_BY_REPLAY_OR_IDLENESS);
+            case SPACE -> coverage.add(Coverage.Event.SNAPSHOT_BY_SPACE);
             default -> {
                 // Requests and full disks are counted where they are injected.
             }

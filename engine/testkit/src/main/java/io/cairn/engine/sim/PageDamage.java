@@ -1,37 +1,94 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.sim.StoredSnapshots.Element;
+import io.cairn.engine.sim.StoredSnapshots.StoredPage;
+import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Damage to pages in the snapshots of a running member, which its cache finds only when it reads them. Owner: one thread. */
+/** Damage to pages in snapshots, which a member finds only when its cache reads them or a snapshot copies them. Owner: one thread. */
 final class PageDamage {
     static final int PAGE_BYTES = 512;
-    private static final int HEADER_BYTES = 4096;
     private static final int PAGES_MAX = 6;
     /** The end of a page holds keys and values, where a flipped bit changes an answer and nothing else. */
     private static final int TAIL_BYTES = 32;
+    /** So many bytes at the end of an encoded record are those of its page. */
+    private static final int ENCODED_TAIL_BYTES = 5;
 
-    private PageDamage() {
+    private final SimulatedStorageIo disk;
+    private final SplittableRandom random;
+    private final Coverage coverage;
+    private final StoredSnapshots snapshots;
+    private final List<Element> chain;
+
+    PageDamage(final SimulatedStorageIo disk, final Path dir, final SplittableRandom random, final Coverage coverage) {
+        this.disk = disk;
+        this.random = random;
+        this.coverage = coverage;
+        snapshots = new StoredSnapshots(disk, dir);
+        chain = snapshots.newestChain();
     }
 
-    /** @return false if there is no page on the disk. */
-    static boolean befall(final SimulatedStorageIo disk, final SplittableRandom random, final boolean isUnreadable) {
-        final List<Path> files = disk.files().stream()
-            .filter(path -> path.toString().matches(".*/snapshots/[0-9-]+/pages\\.dat") && disk.sizeOf(path) >= HEADER_BYTES + PAGE_BYTES)
-            .sorted().toList();
-        for (int left = files.isEmpty() ? 0 : 1 + random.nextInt(PAGES_MAX); left > 0; left--) {
-            final Path file = files.get(random.nextBoolean() ? files.size() - 1 : random.nextInt(files.size()));
-            final int page = HEADER_BYTES + random.nextInt((int)(disk.sizeOf(file) - HEADER_BYTES) / PAGE_BYTES) * PAGE_BYTES;
-            if (isUnreadable) {
-                disk.damageUnreadable(file, page, PAGE_BYTES);
-            } else {
-                final int at = page + PAGE_BYTES - 1 - random.nextInt(TAIL_BYTES);
-                disk.damage(file, at, (byte)(disk.byteAt(file, at) ^ 1 << random.nextInt(Byte.SIZE)));
-            }
+    /**
+     * Damages a few pages, mostly of the newest file and of the one that is cleaned next.
+     *
+     * @return false if it has found no page.
+     */
+    boolean befall(final boolean isUnreadable) {
+        final List<Element> all = snapshots.all();
+        boolean isDamaged = false;
+        for (int left = chain.isEmpty() ? 0 : 1 + random.nextInt(PAGES_MAX); left > 0; left--) {
+            isDamaged |= damage(switch (random.nextInt(3)) {
+                case 0 -> chain.get(0);
+                case 1 -> chain.get(chain.size() - 1);
+                default -> all.get(random.nextInt(all.size()));
+            }, isUnreadable);
         }
-        return !files.isEmpty();
+        return isDamaged;
+    }
+
+    /**
+     * Flips one bit in the newest chain: in a page, or anywhere in one of its files.
+     *
+     * @return false if it has found nothing to damage.
+     */
+    boolean flipOneOfTheNewestChain() {
+        if (chain.isEmpty()) {
+            return false;
+        }
+        final Element element = chain.get(random.nextBoolean() ? chain.size() - 1 : random.nextInt(chain.size()));
+        if (random.nextInt(3) > 0) {
+            return damage(element, false);
+        }
+        final List<Path> files = disk.files().stream().filter(path -> path.startsWith(element.dir())).toList();
+        final Path file = files.get(random.nextInt(files.size()));
+        flip(file, random.nextInt((int)disk.sizeOf(file)));
+        return true;
+    }
+
+    private boolean damage(final Element element, final boolean isUnreadable) {
+        final List<StoredPage> pages = snapshots.pages(element);
+        if (pages.isEmpty()) {
+            return false;
+        }
+        final Path file = element.dir().resolve(PageFile.FILE_NAME);
+        final StoredPage page = pages.get(random.nextInt(pages.size()));
+        if (isUnreadable) {
+            disk.damageUnreadable(file, page.position(), page.length());
+        } else {
+            final int tailBytes = Math.min(page.length(), page.encoding() == PageRecord.RAW ? TAIL_BYTES : ENCODED_TAIL_BYTES);
+            flip(file, page.position() + page.length() - 1 - random.nextInt(tailBytes));
+            coverage.add(page.encoding() == PageRecord.LZ4 ? Coverage.Event.COMPRESSED_PAGE_FLIPPED : Coverage.Event.UNCOMPRESSED_PAGE_FLIPPED);
+        }
+        coverage.add(Coverage.Event.PAGE_DAMAGED_AHEAD_OF_CLEANING, chain.size() > 1 && element == chain.get(chain.size() - 1) ? 1 : 0);
+        return true;
+    }
+
+    private void flip(final Path file, final int at) {
+        disk.damage(file, at, (byte)(disk.byteAt(file, at) ^ 1 << random.nextInt(Byte.SIZE)));
     }
 }

@@ -4,11 +4,14 @@ import org.agrona.DirectBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.SplittableRandom;
 
 /**
  * Bytes of commands and answers, copied and shown.
  */
 final class Payloads {
+    /** The version of a row without a value. */
+    static final int ABSENT = 0;
     private static final int SHOWN_MAX = 60;
 
     private Payloads() {
@@ -20,6 +23,24 @@ final class Payloads {
             buffer.getBytes(offset, bytes);
         }
         return bytes;
+    }
+
+    /** A value that names its version, and continues with repeated text or with random bytes. */
+    static byte[] value(final int row, final int version, final int length, final boolean isCompressible) {
+        final byte[] name = Rows.bytes(version + ":" + row + ";");
+        final byte[] value = new byte[length];
+        if (!isCompressible) {
+            new SplittableRandom((long)version << Integer.SIZE | row).nextBytes(value);
+        }
+        for (int at = 0; at < (isCompressible ? length : 1); at += name.length) {
+            System.arraycopy(name, 0, value, at, Math.min(name.length, length - at));
+        }
+        return value;
+    }
+
+    /** @param value from {@link #value}, or null for {@link #ABSENT}. */
+    static int versionOf(final byte[] value) {
+        return value == null ? ABSENT : Integer.parseInt(Rows.text(value).split(":", 2)[0]);
     }
 
     /** As text where it is that, else in hexadecimal. */

@@ -29,6 +29,8 @@ final class SimulatedCluster implements FaultInjector.Host {
     final Partitions partitions;
     final MemberChanges changes;
     final HeldViews views;
+    /** Null unless the members have volumes of a fixed size. */
+    final FullVolumeChecker volume;
 
     private final Timeline timeline;
     private final RandomStreams random;
@@ -77,6 +79,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         logTime = new LogTimeJudge(mix, coverage);
         changes = new MemberChanges(members, mix, random.current().split(), coverage);
         views = new HeldViews(members, mix, random.current().split(), timeline::readClock, coverage);
+        volume = mix.variant().hasVolume() && machine.isKeyValue() ? new FullVolumeChecker(shared, this, random.current().split()) : null;
         if (mix.isClockDrifting()) {
             coverage.add(Coverage.Event.CLOCK_DRIFT);
         }

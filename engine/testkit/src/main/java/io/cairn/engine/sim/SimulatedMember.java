@@ -46,6 +46,7 @@ final class SimulatedMember {
     private final MemberHooks hooks;
     private final SnapshotChecker snapshots;
     private final PassingErrors errors;
+    private final long capacityBytes;
     private SimulatedStorageIo disk;
     private FaultPlan diskFault = FaultPlan.NONE;
     private StorageEngine engine;
@@ -58,11 +59,14 @@ final class SimulatedMember {
     private boolean mayBeDamaged;
     private boolean isDamaged;
     private boolean isFull;
+    private boolean isVolumeFull;
     private boolean isRecovered;
     private boolean mayForget;
     private final int followMask;
     /** Nothing befell this disk but one bit in its log, so what was promised can be told. */
     private boolean isProvable = true;
+    /** Of its log when it last ended. */
+    private long firstIndex = 1;
     private int bitsFlipped;
     private int diskCount;
 
@@ -83,15 +87,16 @@ final class SimulatedMember {
         this.machine = machine;
         settings = DrawnSettings.of(mix);
         errors = new PassingErrors(clock, coverage);
+        capacityBytes = mix.variant().hasVolume() && machine.isKeyValue() ? mix.variant().volume() : CAPACITY_BYTES;
         use(newDisk(random.nextLong()));
         clocks = new MemberClocks(id, mix, random, clock, coverage);
         hooks = new MemberHooks(clocks, settings.thresholdDivisor(), coverage);
-        snapshots = new SnapshotChecker(id, SNAPSHOTS);
+        snapshots = new SnapshotChecker(id, SNAPSHOTS, coverage);
         followMask = random.nextInt(4) == 0 ? SLOW_READER_MASK : QUICK_READER_MASK;
     }
 
-    private static SimulatedStorageIo newDisk(final long seed) {
-        return new SimulatedStorageIo(seed).seedIds(seed);
+    private SimulatedStorageIo newDisk(final long seed) {
+        return new SimulatedStorageIo(seed).seedIds(seed).capacityBytes(capacityBytes).countsOpenFiles(mix.variant().hasVolume());
     }
 
     private void use(final SimulatedStorageIo next) {
@@ -137,6 +142,7 @@ final class SimulatedMember {
     private void readCounters() {
         if (engine != null) {
             wasRebuilding = false;
+            firstIndex = engine.firstIndex();
             coverage.add(Coverage.Event.RECORDS_REPAIRED, engine.repairedRecords());
             coverage.add(Coverage.Event.PAGE_EVICTED, EngineAccess.evictionCount(engine));
             coverage.add(Coverage.Event.PAGE_EVICTED_BY_2Q, EngineAccess.probationEvictionCount(engine));
@@ -148,7 +154,7 @@ final class SimulatedMember {
         if (!mayBeDamaged || !"group".equals(mix.durability())) {
             return false;
         }
-        isDamaged = true;
+        onDamaged();
         isProvable = false;
         DiskDamage.flip(disk, chances);
         coverage.add(Coverage.Event.ROT_WHILE_RUNNING);
@@ -157,13 +163,19 @@ final class SimulatedMember {
 
     /** Pages in its snapshots are damaged while it runs. @return false where that may not happen to it. */
     boolean damagePages(final SplittableRandom chances, final boolean isUnreadable) {
-        if (!mayBeDamaged || !"group".equals(mix.durability()) || mix.cachePagesOf(id) == 0 || !PageDamage.befall(disk, chances, isUnreadable)) {
+        if (!mayBeDamaged || !"group".equals(mix.durability()) || mix.cachePagesOf(id) == 0 ||
+            !new PageDamage(disk, SNAPSHOTS, chances, coverage).befall(isUnreadable)) {
             return false;
         }
-        isDamaged = true;
+        onDamaged();
         isProvable = false;
         coverage.add(isUnreadable ? Coverage.Event.PAGE_UNREADABLE : Coverage.Event.PAGE_FLIPPED);
         return true;
+    }
+
+    private void onDamaged() {
+        isDamaged = true;
+        coverage.add(Coverage.Event.DAMAGE_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
     }
 
     /** Throws unless its disk was damaged or could not be read. The member rebuilds its state now. */
@@ -229,6 +241,9 @@ final class SimulatedMember {
         // What was never forced is in the memory of a machine that goes on, and not on its disk, where damage happens.
         final boolean isAllOnDisk = "group".equals(mix.durability()) || mayForget;
         mayForget = false;
+        if (mix.hasSnapshotDamage()) {
+            damageNewestSnapshot();
+        }
         if (!mayBeDamaged || !isAllOnDisk || random.nextDouble() >= mix.damageShare()) {
             return;
         }
@@ -237,7 +252,7 @@ final class SimulatedMember {
             replaceByBlank();
         } else {
             final boolean isIntact = !isDamaged;
-            isDamaged = true;
+            onDamaged();
             if (random.nextInt(3) == 0) {
                 DiskDamage.flipOneOfTheLog(disk, isIntact, random, coverage);
                 isProvable &= ++bitsFlipped == 1;
@@ -245,6 +260,15 @@ final class SimulatedMember {
                 DiskDamage.befall(disk, random, coverage);
                 isProvable = false;
             }
+        }
+    }
+
+    /** Once in a run, and only while it has a fallback: without one, a single node does not survive damage to its snapshot. */
+    private void damageNewestSnapshot() {
+        if (!isDamaged && random.nextInt(3) == 0 && snapshots.hasFallback(disk, firstIndex) &&
+            new PageDamage(disk, SNAPSHOTS, random, coverage).flipOneOfTheNewestChain()) {
+            onDamaged();
+            coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);
         }
     }
 
@@ -298,7 +322,7 @@ final class SimulatedMember {
         } catch (final SimulatedCrash ex) {
             die();
         } catch (final RuntimeException ex) {
-            final boolean isRefusal = isRefusal(ex) || isDamaged && ex instanceof EngineException;
+            final boolean isRefusal = isRefusal(ex) || mayStop() && ex instanceof EngineException;
             if (!isExpected(ex) && !isRefusal && !isWithoutRoomToStart(ex)) {
                 throw ex;
             }
@@ -322,9 +346,14 @@ final class SimulatedMember {
         }
     }
 
+    /** A single node meets only damage that its fallback covers. */
+    private boolean mayStop() {
+        return isDamaged && !mix.variant().isSingleNode();
+    }
+
     /** Whoever finds its disk damaged may stop; the operator replaces the disk then. */
     private boolean isRefusal(final Throwable failure) {
-        for (Throwable cause = failure; isDamaged && cause != null; cause = cause.getCause()) {
+        for (Throwable cause = failure; mayStop() && cause != null; cause = cause.getCause()) {
             if (cause instanceof WalException || cause instanceof SnapshotException || cause instanceof StorageException) {
                 return true;
             }
@@ -461,12 +490,21 @@ final class SimulatedMember {
     }
 
     void die() {
+        coverage.add(Coverage.Event.CRASH_DURING_CLEANING, engine != null && EngineAccess.snapshots(engine).upkeep().copyingBytes() > 0 ? 1 : 0);
         readCounters();
         engine = null;
         stream = null;
         network.disconnect(id);
         coverage.add(takesPower ? Coverage.Event.POWER_LOSS : Coverage.Event.PROCESS_CRASH);
+        coverage.add(takesPower ? Coverage.Event.POWER_LOSS_ON_A_FULL_VOLUME : Coverage.Event.CRASH_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
         replaceDisk();
+    }
+
+    /** The simulation has ended. Checks nothing, so that no second failure hides the first. */
+    void abandon() {
+        readCounters();
+        engine = null;
+        stream = null;
     }
 
     private void replaceDisk() {
@@ -522,7 +560,7 @@ final class SimulatedMember {
     /** There is room for little more, until {@link #freeDisk}. */
     void fillDisk() {
         final long free = disk.usableSpaceBytes(DATA);
-        disk.capacityBytes(CAPACITY_BYTES - free + random.nextInt(200_000));
+        disk.capacityBytes(capacityBytes - Math.max(0, free - random.nextInt(200_000)));
         mayFail = true;
         isFull = true;
         coverage.add(Coverage.Event.DISK_FULL);
@@ -536,10 +574,16 @@ final class SimulatedMember {
     }
 
     void freeDisk() {
-        disk.capacityBytes(CAPACITY_BYTES);
+        disk.capacityBytes(capacityBytes);
         isFull = false;
     }
 
+    /** @param value whether writes have filled the volumes of the cluster, and deletes have not yet emptied them. */
+    void onVolumeFull(final boolean value) {
+        isVolumeFull = value;
+    }
+
+    /** @return whether a fault has taken the room on its disk. */
     boolean isFull() {
         return isFull;
     }
@@ -557,6 +601,18 @@ final class SimulatedMember {
     private void verifySnapshots() {
         if (!isDamaged) {
             snapshots.verify(disk);
+            checkFallback();
+        }
+    }
+
+    /** A member may install a snapshot, which has no fallback at first, and a restored node begins without one. */
+    private void checkFallback() {
+        if (mix.variant().isSingleNode() && !isRecovered && settings.keepsFallback(true) && !snapshots.hasFallback(disk, firstIndex)) {
+            if (settings.keepsFallback(!mix.variant().hasVolume() && !mayFail && !hasFailed)) {
+                throw new AssertionError("no fallback: the log begins at entry " + firstIndex + ", and every snapshot that it continues " +
+                    "shares a file with the newest");
+            }
+            coverage.add(Coverage.Event.FALLBACK_GIVEN_UP);
         }
     }
 

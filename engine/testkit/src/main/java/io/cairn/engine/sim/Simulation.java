@@ -81,11 +81,7 @@ final class Simulation implements FeatureScenario.Host {
                 "\n  " + cluster.mix + "\n  " + DrawnSettings.of(cluster.mix) + "\n  " + last +
                 "\n  again with: " + machine.again(seed) + reduction.options(), ex);
         } finally {
-            members.forEach(member -> {
-                if (member.isUp()) {
-                    member.die();
-                }
-            });
+            members.forEach(SimulatedMember::abandon);
         }
     }
 
@@ -98,7 +94,7 @@ final class Simulation implements FeatureScenario.Host {
         }
         cluster.heal();
         final FinalChecks checks = new FinalChecks(shared, cluster);
-        boolean isSettled = checks.runUntilSettled();
+        boolean isSettled = (cluster.volume == null || cluster.volume.finish(checks)) && checks.runUntilSettled();
         if (isSettled && cluster.mix.variant().isSickDisk() && machine.isKeyValue() && new SickMinority(shared, cluster).check()) {
             clients.forEach(SimulatedClient::resume);
             isSettled = checks.runUntilSettled();
@@ -136,6 +132,9 @@ final class Simulation implements FeatureScenario.Host {
         } while ((timeline.stepCount() & 63) != 0);
         if (!cluster.isHealed()) {
             faults.injectDueFaults();
+            if (cluster.volume != null) {
+                cluster.volume.step();
+            }
         }
     }
 

@@ -1,13 +1,18 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.sim.StoredSnapshots.Element;
+import io.cairn.engine.sim.StoredSnapshots.StoredPage;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Verifies the snapshots that a member has published. A member recovers from a bad snapshot, so no other check notices that it wrote one. Owner: one
@@ -16,11 +21,13 @@ import java.util.Map;
 final class SnapshotChecker {
     private final int id;
     private final Path dir;
+    private final Coverage coverage;
     /** The fingerprint of each directory that has verified. */
     private Map<String, Long> verified = Map.of();
 
-    SnapshotChecker(final int id, final Path dir) {
+    SnapshotChecker(final int id, final Path dir, final Coverage coverage) {
         this.id = id;
+        this.coverage = coverage;
         this.dir = dir;
     }
 
@@ -38,6 +45,36 @@ final class SnapshotChecker {
                 }
             }
         }
+        if (!present.equals(verified)) {
+            countShape(new StoredSnapshots(disk, dir));
+        }
         verified = present;
+    }
+
+    private void countShape(final StoredSnapshots snapshots) {
+        final List<Element> chain = snapshots.newestChain();
+        if (chain.isEmpty()) {
+            return;
+        }
+        final Element oldest = chain.get(chain.size() - 1);
+        final List<StoredPage> pages = snapshots.pages(chain.get(0));
+        coverage.add(Coverage.Event.STOP_WITH_COMPRESSED_PAGES, pages.stream().anyMatch(page -> page.encoding() == PageRecord.LZ4) ? 1 : 0);
+        coverage.add(Coverage.Event.CHAIN_CLEANED, oldest.isIncremental() ? 1 : 0);
+        if (chain.size() > 1) {
+            // A copy has the checksum of its original, which a changed page does not.
+            final Set<Integer> checksums = pages.stream().map(StoredPage::checksum).collect(Collectors.toSet());
+            final boolean hasCopies = snapshots.pages(oldest).stream().anyMatch(page -> checksums.contains(page.checksum()));
+            coverage.add(Coverage.Event.FILE_CLEANED_IN_PART, hasCopies ? 1 : 0);
+        }
+    }
+
+    /** @return whether a log that begins at this index restores the state without any file of the newest snapshot. */
+    boolean hasFallback(final SimulatedStorageIo disk, final long firstIndex) {
+        if (firstIndex <= 1) {
+            return true;
+        }
+        final StoredSnapshots snapshots = new StoredSnapshots(disk, dir);
+        final List<Element> fallback = snapshots.newestChainWithout(snapshots.newestChain());
+        return !fallback.isEmpty() && fallback.get(0).index() + 1 >= firstIndex;
     }
 }

@@ -24,7 +24,6 @@ final class StoredRows {
     private static final int VALUE_BYTES = 440;
     private static final int ROWS_PER_BATCH = 7;
     private static final int ROWS_PER_READ = 12;
-    private static final int ABSENT = 0;
 
     private final SplittableRandom random;
     private final Coverage coverage;
@@ -99,7 +98,7 @@ final class StoredRows {
     }
 
     private void check(final int row, final byte[] value) {
-        final int version = versionOf(value);
+        final int version = Payloads.versionOf(value);
         if (version != acknowledged[row] && unknown.getOrDefault(version, -1) != row || value != null && !Arrays.equals(value, value(row, version))) {
             throw new AssertionError("acknowledged write is missing: row " + row + " was written in version " + acknowledged[row] + " and reads " +
                 (value == null ? "as absent" : Payloads.text(value)));
@@ -116,7 +115,7 @@ final class StoredRows {
     /** A new history begins with this state. */
     void onRestored(final Rows state) {
         unknown.clear();
-        Arrays.setAll(acknowledged, row -> versionOf(stored(state, row)));
+        Arrays.setAll(acknowledged, row -> Payloads.versionOf(stored(state, row)));
         loadedCount = 0;
     }
 
@@ -130,10 +129,6 @@ final class StoredRows {
     }
 
     private static byte[] value(final int row, final int version) {
-        return Arrays.copyOf(Rows.bytes((version + ":" + row + ";").repeat(VALUE_BYTES / 4)), VALUE_BYTES);
-    }
-
-    private static int versionOf(final byte[] value) {
-        return value == null ? ABSENT : Integer.parseInt(Rows.text(value).split(":", 2)[0]);
+        return Payloads.value(row, version, VALUE_BYTES, row % 2 == 0);
     }
 }

@@ -15,6 +15,8 @@ import java.util.SplittableRandom;
  * @param isSickDisk         disks hang during the faults, and {@link SickMinority} runs afterwards.
  * @param isUpgrade          the cluster runs a custom machine through a rolling upgrade ({@link UpgradeUnderTest}).
  * @param isPermanentKeys    the basic clients and floods give no key a time to live. Only then do puts go through the write buffer.
+ * @param volume             bytes that the disk of each member holds, which a {@link VolumeFiller} fills; 0 for no bound. See {@link #hasVolume}.
+ * @param isSnapshotDamage   a bit flips in the newest snapshot of a single node while it has a fallback.
  */
 record Variant(
     boolean isSingleNode,
@@ -25,7 +27,9 @@ record Variant(
     boolean isLostPages,
     boolean isSickDisk,
     boolean isUpgrade,
-    boolean isPermanentKeys) {
+    boolean isPermanentKeys,
+    long volume,
+    boolean isSnapshotDamage) {
 
     static Variant draw(final SplittableRandom random) {
         final boolean isSingleNode = random.nextInt(5) == 0;
@@ -39,7 +43,14 @@ record Variant(
             random.nextInt(3) > 0,
             random.nextInt(4) == 0 && !isSingleNode,
             random.nextInt(7) == 0 && !isLargeState,
-            random.nextInt(5) < 2);
+            random.nextInt(5) < 2,
+            random.nextInt(isSingleNode ? 2 : 10) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0,
+            isSingleNode && random.nextInt(3) > 0);
+    }
+
+    /** A volume this small needs the scaled thresholds that come with drawn settings, and a state that is small without the filler's rows. */
+    boolean hasVolume() {
+        return volume != 0 && settings != 0 && !isLargeState && !isUpgrade;
     }
 
     /** Keeps the cost of a run level: drawn settings take more snapshots per second, and a single node gets all the steps. */

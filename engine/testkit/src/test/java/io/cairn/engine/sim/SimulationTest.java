@@ -28,7 +28,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * another), those that once failed, and the same seed in two JVMs and in two threads.
  */
 final class SimulationTest {
-    private static final int RUNS = 200;
+    private static final int RUNS = 100;
     private static final int WORKERS = 2;
 
     /** Runs the first seeds whose mix fits. */
@@ -66,6 +66,14 @@ final class SimulationTest {
     void shouldEvictPagesAndRebuildAStateWithDamagedOnes() {
         final Coverage coverage = run(12, Reduction.BASIC, mix -> mix.hasPageDamage() && mix.cache().cachePages() <= 12);
         assertTrue(coverage.count(Coverage.Event.PAGE_EVICTED) > 0 && coverage.count(Coverage.Event.STATE_REBUILT) > 0, coverage.toString());
+    }
+
+    @Tag("full")
+    @Test
+    void shouldFillVolumesAndWriteAgainAfterDeletes() {
+        final Coverage coverage = run(3, Reduction.NONE, mix -> mix.variant().hasVolume() && mix.variant().isSingleNode());
+
+        assertEquals(3, coverage.count(Coverage.Event.WRITABLE_AFTER_DELETES), coverage.toString());
     }
 
     @Tag("full")

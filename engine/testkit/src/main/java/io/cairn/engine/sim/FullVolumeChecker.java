@@ -1,0 +1,94 @@
+package io.cairn.engine.sim;
+
+import io.cairn.engine.StorageEngine;
+
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Checks that a full volume has a way out. After healing, the {@link VolumeFiller} must get to its end without a long gap: its writes are accepted or
+ * refused, its deletes are accepted, and then its writes are accepted again. The faults may have ended before the volumes were full, so members
+ * crash, lose power and are damaged a few more times. Owner: one thread.
+ */
+final class FullVolumeChecker {
+    private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
+    private static final long CRASH_MEAN_NS = 200 * Timeline.MS;
+    private static final int CRASHES_MAX = 3;
+
+    private final SimulatedCluster cluster;
+    private final List<SimulatedMember> members;
+    private final Timeline timeline;
+    private final SplittableRandom random;
+    private final VolumeFiller filler;
+    private int crashesLeft;
+    private long crashAtNs;
+
+    FullVolumeChecker(final SimulatedCluster.Shared shared, final SimulatedCluster cluster, final SplittableRandom random) {
+        this.cluster = cluster;
+        this.random = random;
+        members = shared.members();
+        timeline = shared.timeline();
+        filler = new VolumeFiller(shared, cluster, random.split());
+        crashesLeft = random.nextInt(CRASHES_MAX + 1);
+    }
+
+    /** During the faults. */
+    void step() {
+        filler.step();
+    }
+
+    /** @return false if the cluster needs an operator for another reason, and its members say so. */
+    boolean finish(final FinalChecks checks) {
+        long progress = -1;
+        long deadlineNs = 0;
+        boolean isInTime = true;
+        checks.begin();
+        while (isInTime && filler.phase() != VolumeFiller.Phase.DONE) {
+            if (progress != filler.progressCount()) {
+                progress = filler.progressCount();
+                deadlineNs = timeline.nowNs() + GAP_MAX_NS;
+            }
+            isInTime = checks.stepWithin(deadlineNs, this);
+            if ((timeline.stepCount() & 63) == 0) {
+                filler.step();
+                crashIfDue();
+            }
+        }
+        members.forEach(SimulatedMember::healDisk);
+        return isInTime;
+    }
+
+    private void crashIfDue() {
+        if (filler.phase() == VolumeFiller.Phase.FILLING || crashAtNs == 0) {
+            crashAtNs = timeline.nowNs() + 1 + random.nextLong(2 * CRASH_MEAN_NS);
+        } else if (crashesLeft > 0 && timeline.nowNs() >= crashAtNs) {
+            crashesLeft--;
+            crashAtNs = 0;
+            members.forEach(this::damageIfWeak);
+            for (final SimulatedMember member : random.nextInt(3) == 0 ? members : List.of(members.get(cluster.leader()))) {
+                if (member.isUp()) {
+                    final StorageEngine engine = member.engine();
+                    member.die(random.nextBoolean());
+                    cluster.onGone(member.id(), engine, "dies on a full volume");
+                }
+            }
+        }
+    }
+
+    private void damageIfWeak(final SimulatedMember member) {
+        member.mayBeDamaged(cluster.isFounded() && member.isUp() && cluster.mix.damageShare() > 0);
+        if (member.damagePages(random, false) || member.rot(random)) {
+            timeline.event("bits flip on the full volume of member " + member.id());
+        }
+        member.mayBeDamaged(false);
+    }
+
+    void verify(final Rows state) {
+        filler.verify(state);
+    }
+
+    @Override
+    public String toString() {
+        return "a full volume has no way out: the filler is " + filler;
+    }
+}

@@ -1,0 +1,123 @@
+package io.cairn.engine.sim;
+
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.format.PageHeader;
+import io.cairn.snapshot.format.PageIndex;
+import io.cairn.snapshot.format.PageRecord;
+import io.cairn.wal.io.SimulatedStorageIo;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The snapshots on a simulated disk at one moment. It follows the chains itself, so that a mistake in the product's catalog does not mislead the
+ * checks. It verifies no checksum, and leaves out what is too damaged to be read. Owner: one thread.
+ */
+final class StoredSnapshots {
+    private static final int INDEX_BLOCK_BYTES = 4_096;
+    private static final int INDEX_PAYLOAD_BYTES = 4_088;
+
+    private final SimulatedStorageIo disk;
+    private final TreeMap<String, Element> elements = new TreeMap<>();
+
+    /** One published directory, with the lines of its manifest by key. */
+    record Element(String name, Path dir, Map<String, String> manifest) {
+        long index() {
+            return SnapshotNames.index(name);
+        }
+
+        boolean isIncremental() {
+            return manifest.containsKey("base");
+        }
+
+        private int number(final String key) {
+            final String text = manifest.getOrDefault(key, "");
+            return text.matches("\\d{1,8}") ? Integer.parseInt(text) : 0;
+        }
+    }
+
+    /** A page in a page file. */
+    record StoredPage(int position, int length, int encoding, int checksum) {
+    }
+
+    StoredSnapshots(final SimulatedStorageIo disk, final Path dir) {
+        this.disk = disk;
+        for (final Path file : disk.files()) {
+            final Path own = file.getParent();
+            if (file.endsWith(SnapshotManifest.FILE_NAME) && dir.equals(own.getParent()) && SnapshotNames.isSnapshot(own.getFileName().toString())) {
+                final Map<String, String> manifest = new HashMap<>();
+                Rows.text(disk.bytesOf(file)).lines().filter(line -> line.contains("="))
+                    .forEach(line -> manifest.put(line.substring(0, line.indexOf('=')), line.substring(line.indexOf('=') + 1)));
+                elements.put(own.getFileName().toString(), new Element(own.getFileName().toString(), own, manifest));
+            }
+        }
+    }
+
+    /** @return every directory, the oldest first. */
+    List<Element> all() {
+        return List.copyOf(elements.values());
+    }
+
+    /** @return the newest complete chain, its top first; empty if there is none. */
+    List<Element> newestChain() {
+        return newestChainWithout(List.of());
+    }
+
+    /** @return the newest complete chain that has none of these directories; empty if there is none. */
+    List<Element> newestChainWithout(final List<Element> excluded) {
+        return elements.descendingMap().values().stream().map(this::chain)
+            .filter(chain -> !chain.isEmpty() && Collections.disjoint(chain, excluded)).findFirst().orElse(List.of());
+    }
+
+    private List<Element> chain(final Element top) {
+        final List<Element> chain = new ArrayList<>(List.of(top));
+        Element element = top;
+        while (element.isIncremental() && !element.name().equals(top.manifest().get("oldest"))) {
+            element = elements.get(element.manifest().get("base"));
+            if (element == null || chain.size() > elements.size()) {
+                return List.of();
+            }
+            chain.add(element);
+        }
+        return chain;
+    }
+
+    /** @return the pages that a directory stores, in the order of its page file. */
+    List<StoredPage> pages(final Element element) {
+        final List<StoredPage> pages = new ArrayList<>();
+        final ByteBuffer index = ByteBuffer.wrap(disk.bytesOf(element.dir().resolve(PageIndex.FILE_NAME))).order(ByteOrder.LITTLE_ENDIAN);
+        final int fileLength = disk.bytesOf(element.dir().resolve(PageFile.FILE_NAME)).length;
+        final boolean hasEntries = element.manifest().containsKey("live-stored-bytes");
+        final int stride = hasEntries ? Long.BYTES : Integer.BYTES;
+        final int bitmapBytes = (element.number("page-count") + Long.SIZE - 1) / Long.SIZE * Long.BYTES;
+        final int first = PageHeader.LENGTH + (element.isIncremental() ? 2 : 1) * bitmapBytes;
+        final int count = element.number("stored-pages");
+        int position = PageFile.HEADER_LENGTH;
+        for (int rank = 0; rank < count; rank++) {
+            final int at = first + rank * stride;
+            final int entry = hasEntries ? indexWord(index, at + Integer.BYTES) : PageRecord.entry(PageRecord.RAW, element.number("page-size"));
+            final int length = PageRecord.length(entry);
+            if (length == 0 || position + length > fileLength) {
+                break;
+            }
+            pages.add(new StoredPage(position, length, PageRecord.encoding(entry), indexWord(index, at)));
+            position += length;
+        }
+        return pages;
+    }
+
+    /** @return 0 beyond the end of the file. */
+    private static int indexWord(final ByteBuffer index, final int payloadOffset) {
+        final int offset = payloadOffset / INDEX_PAYLOAD_BYTES * INDEX_BLOCK_BYTES + payloadOffset % INDEX_PAYLOAD_BYTES;
+        return offset + Integer.BYTES <= index.capacity() ? index.getInt(offset) : 0;
+    }
+}

@@ -1,0 +1,69 @@
+package io.cairn.engine.sim;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * What the rows of a {@link VolumeFiller} must hold: the last acknowledged version, or one whose outcome is unknown, and never one that was refused.
+ * Owner: one thread.
+ */
+final class VolumeRows {
+    static final int VALUE_BYTES = 440;
+    private static final int FIRST_NUMBER = 100_000;
+    /** One row of so many is compressible. */
+    private static final int COMPRESSIBLE_ONE_OF = 4;
+
+    private final Map<Integer, Integer> acknowledged = new HashMap<>();
+    /** The row of each write without an answer, by its version. It may still take effect after later writes and deletes. */
+    private final Map<Integer, Integer> unknown = new HashMap<>();
+    private int lastVersion;
+
+    static byte[] key(final int row) {
+        return Rows.bytes("v" + (FIRST_NUMBER + row));
+    }
+
+    static byte[] value(final int row, final int version) {
+        return Payloads.value(row, version, VALUE_BYTES, row % COMPRESSIBLE_ONE_OF == 0);
+    }
+
+    /** @return the version of a write that is about to be sent. */
+    int onSent(final int row) {
+        unknown.put(++lastVersion, row);
+        return lastVersion;
+    }
+
+    void onAcknowledged(final int version) {
+        acknowledged.put(unknown.remove(version), version);
+    }
+
+    void onRefused(final int version) {
+        unknown.remove(version);
+    }
+
+    void onDeleted(final int row) {
+        acknowledged.remove(row);
+    }
+
+    /** @return the rows that may be stored, in order. */
+    SortedSet<Integer> written() {
+        final SortedSet<Integer> written = new TreeSet<>(acknowledged.keySet());
+        written.addAll(unknown.values());
+        return written;
+    }
+
+    void verify(final Rows state, final int rowCount) {
+        for (int row = 0; row < rowCount; row++) {
+            final Rows.Value stored = state.table(0).get(Rows.text(key(row)));
+            final byte[] value = stored == null ? null : Rows.bytes(stored.text());
+            final int version = Payloads.versionOf(value);
+            final int expected = acknowledged.getOrDefault(row, Payloads.ABSENT);
+            if (version != expected && unknown.getOrDefault(version, -1) != row || value != null && !Arrays.equals(value, value(row, version))) {
+                throw new AssertionError("a full volume changed the data: row " + row + " was acknowledged in version " + expected +
+                    " and reads as version " + version + " (0 is absent)");
+            }
+        }
+    }
+}
