@@ -146,7 +146,7 @@ final class StoreModelTest {
     private void work(final int cycles) {
         history.append(" work");
         for (int i = 0; i < cycles && store.doWork(0) > 0; i++) {
-            assertTrue(i < 100_000, "background work never ends");
+            assertTrue(i < 2_000, "background work never ends");
         }
         if (store.upkeep().isSettled()) {
             assertNothingLeaked(store, io);

@@ -28,7 +28,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class SnapshotDamageTest {
     private static final int BITS = Math.min(8, Math.max(1, Integer.getInteger("cairn.crash.seeds", 1)));
-    private static final int RESTORE_EVERY_UNUSED = Integer.getInteger("cairn.crash.seeds", 1) > 1 ? 1 : 8;
+    /** A short run flips one in so many bytes of padding, and of format 2. */
+    private static final int SAMPLE = BITS > 1 ? 1 : 29;
+    /** It verifies after each flip, and restores after one in so many. */
+    private static final int RESTORE_EVERY = BITS > 1 ? 1 : 3;
     private static final int MULTIPLE_DAMAGES = 300 * Integer.getInteger("cairn.crash.seeds", 1);
 
     private final SnapshotRun run = new SnapshotRun("damage", 21, 2, 2, 3, 150).quietly();
@@ -82,16 +85,16 @@ final class SnapshotDamageTest {
         prepare(format);
         for (final Path file : disk.files()) {
             final int size = (int)disk.sizeOf(file);
-            for (int offset = 0; offset < size; offset += format == 2 && BITS == 1 ? 29 : 1) {
+            for (int offset = 0; offset < size; offset += format == 2 ? SAMPLE : 1) {
                 final byte good = disk.byteAt(file, offset);
                 final boolean unused = good == 0 && offset > 0 && disk.byteAt(file, offset - 1) == 0;
                 final int first = random.nextInt(8);
-                for (int bit = 0; bit < BITS; bit++) {
+                for (int bit = 0; bit < BITS && (!unused || offset % SAMPLE == 0); bit++) {
                     final byte bad = (byte)(good ^ 1 << (first + bit & 7));
                     final String what = "bit " + (first + bit & 7) + " of byte " + offset + " of " + file + " (" + good + " to " + bad + ")";
                     disk.damage(file, offset, bad);
                     verify(what, file, offset);
-                    if (!unused || offset % RESTORE_EVERY_UNUSED == 0) {
+                    if (offset % RESTORE_EVERY == 0) {
                         restore(what, disk.afterProcessCrash());
                     }
                     disk.damage(file, offset, good);

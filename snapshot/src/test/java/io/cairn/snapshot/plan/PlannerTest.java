@@ -165,7 +165,7 @@ final class PlannerTest {
         final Set<String> steps = new LinkedHashSet<>();
         now.deadBytes = 150 * MIB;
         now.wasteBytes = 600 * MIB;
-        for (long headroomBytes = 500 * MIB; headroomBytes >= -MARGIN; headroomBytes -= MIB) {
+        for (long headroomBytes = 500 * MIB; headroomBytes >= -2 * MARGIN; headroomBytes -= MIB) {
             for (final boolean hasChanges : new boolean[] {true, false}) {
                 now.entries = hasChanges ? 100 : 0;
                 now.logBytes = hasChanges ? 40 * MIB : 0;
@@ -178,6 +178,7 @@ final class PlannerTest {
                 steps.add(plan.isFull ? "refuse" : "");
                 assertEquals(plan.action == Action.NONE ? Reason.NONE : Reason.SPACE, plan.reason);
                 assertTrue(plan.action == Action.NONE || plan.isShortOfSpace && plan.isUnthrottled);
+                now.isCompacting |= plan.action == Action.COMPACT;
                 now.isFallbackDropped |= plan.action == Action.DROP_FALLBACK;
             }
         }
@@ -204,20 +205,43 @@ final class PlannerTest {
     }
 
     @Test
-    void shouldRefuseGrowthOnlyOnceNothingIsReclaimedOrHalfTheMarginIsUsed() {
+    void shouldRefuseGrowthOnlyOnceNothingIsReclaimedOrTheMarginIsUsed() {
         limits = NO_FALLBACK;
+        now.logUsedBytes = 200 * MIB;
         assertFalse(planWithHeadroom(1).isFull);
         assertTrue(planWithHeadroom(0).isFull);
         now.isWriting = true;
-        assertFalse(planWithHeadroom(-MARGIN / 2).isFull);
-        assertTrue(planWithHeadroom(-MARGIN / 2 - 1).isFull);
+        assertFalse(planWithHeadroom(-MARGIN).isFull);
+        assertTrue(planWithHeadroom(-MARGIN - 1).isFull);
         now.isFailing = true;
         assertTrue(planWithHeadroom(0).isFull, "a snapshot that keeps failing reclaims nothing");
     }
 
     @Test
+    void shouldRefuseGrowthWhenTooLittleIsLeftToReclaimAndUntilHalfAMarginMoreIs() {
+        limits = NO_FALLBACK;
+        final long slackBytes = now.liveStoredBytes / 8;
+        assertFalse(planWithHeadroom(slackBytes).isFull);
+        now.isFull = planWithHeadroom(slackBytes - 1).isFull;
+        assertTrue(now.isFull);
+        now.shrunkBytes = MARGIN / 2;
+        assertTrue(plan().isFull);
+        now.shrunkBytes++;
+        assertFalse(plan().isFull);
+    }
+
+    @Test
+    void shouldCopyLessAtATimeAsTheHeadroomShrinks() {
+        limits = NO_FALLBACK;
+        final long roomyBytes = planWithHeadroom(4 * MARGIN).cleaningBytesMax;
+        assertTrue(planWithHeadroom(0).cleaningBytesMax < roomyBytes / 2);
+        assertTrue(plan.cleaningBytesMax > 0 && plan.cleaningBytesMax <= plan.reservedBytes);
+    }
+
+    @Test
     void shouldStayFullUntilAQuarterOfTheMarginIsFree() {
         limits = NO_FALLBACK;
+        now.logUsedBytes = 200 * MIB;
         now.isFull = true;
         now.isWriting = true;
         assertTrue(planWithHeadroom(MARGIN / 4 - 1).isFull);
@@ -241,7 +265,7 @@ final class PlannerTest {
         assertPlan(Action.NONE, Reason.NONE);
         now.isIdle = true;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertTrue(plan.cleaningBytesMax >= now.cleaningRoomBytes && plan.reservedBytes >= now.cleaningRoomBytes);
+        assertTrue(plan.cleaningBytesMax > 0 && plan.reservedBytes >= now.cleaningRoomBytes);
     }
 
     @Test
