@@ -195,7 +195,8 @@ public final class Planner {
         // A full volume takes only deletes, which may use most of the margin.
         final long lowest = plan.isFull ? -margin / 4 * 3 : -margin / 4;
         // While nothing is reclaimed, waiting gains nothing: committed entries keep their log until they are applied and in a snapshot.
-        final long roomBytes = Math.max(plan.headroomBytes - lowest, isReclaiming ? Long.MIN_VALUE : margin / 8);
+        final boolean mayGoOn = !isReclaiming && !now.isFailing && now.freeBytes > Headroom.snapshotBytes(now) + margin / 4;
+        final long roomBytes = Math.max(plan.headroomBytes - lowest, mayGoOn ? margin / 8 : Long.MIN_VALUE);
         limit(plan, Reason.SPACE, (roomBytes - 2 * margin) / costPerByte, roomBytes / costPerByte);
     }
 

@@ -142,6 +142,7 @@ final class Coverage {
         DELETE_ON_A_FULL_VOLUME,
         FULL_VOLUME_EMPTIED,
         WRITABLE_AFTER_DELETES,
+        VOLUME_ENLARGED,
         PAGE_EVICTED_BY_2Q,
         CALLER_THREAD_READ,
         READ_FROM_A_DEPOSED_LEADER,
@@ -167,7 +168,7 @@ final class Coverage {
     /** Not done to anybody, but what may come of it: counted, and not expected. */
     private static final Set<Event> CONSEQUENCES = EnumSet.of(
         Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT,
-        Event.RESTART_NEEDED_AFTER_ERRORS);
+        Event.RESTART_NEEDED_AFTER_ERRORS, Event.VOLUME_ENLARGED);
 
     private final long[] counts = new long[Event.values().length];
     private final Map<Event, Long> runs = new EnumMap<>(Event.class);

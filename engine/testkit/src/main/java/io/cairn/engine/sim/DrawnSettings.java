@@ -57,10 +57,6 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             // Segments and the headers of files do not shrink, so the planner's margin must stay larger than they are, as on any real volume.
             values.put("snapshot.chain.max", any(random, "8", "4"));
             values.put("state.memory.max", "16m");
-            if (mix.weak() != 0 || mix.hasSnapshotDamage()) {
-                // A node that has used its fallback may lack the room for another, and then needs an operator if it may not do without.
-                values.remove("snapshot.fallback", "true");
-            }
             return new DrawnSettings(random.nextBoolean() ? 32 : 64, values);
         }
         return new DrawnSettings(1 << (11 + random.nextInt(4)), values);

@@ -93,6 +93,9 @@ final class FinalChecks {
      */
     boolean stepWithin(final long deadlineNs, final Object otherwise) {
         cluster.step();
+        if (cluster.volume != null) {
+            cluster.volume.addSpaceIfDue();
+        }
         if (timeline.nowNs() >= restartNs) {
             restart(PassingErrors::hasHitProcess, Coverage.Event.RESTART_NEEDED_AFTER_ERRORS);
         }

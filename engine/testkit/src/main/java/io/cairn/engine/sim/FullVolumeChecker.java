@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 final class FullVolumeChecker {
     private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
     private static final long CRASH_MEAN_NS = 200 * Timeline.MS;
+    private static final long OPERATOR_NS = 2_000 * Timeline.MS;
     private static final int CRASHES_MAX = 3;
 
     private final SimulatedCluster cluster;
@@ -22,6 +23,9 @@ final class FullVolumeChecker {
     private final VolumeFiller filler;
     private int crashesLeft;
     private long crashAtNs;
+    private long operatorAtNs;
+    private long seenProgress = -1;
+    private long[] seenApplied = {};
 
     FullVolumeChecker(final SimulatedCluster.Shared shared, final SimulatedCluster cluster, final SplittableRandom random) {
         this.cluster = cluster;
@@ -56,6 +60,27 @@ final class FullVolumeChecker {
         }
         members.forEach(SimulatedMember::healDisk);
         return isInTime;
+    }
+
+    /**
+     * After healing, an operator adds space in the two cases in which no way out is promised: the fallback may not be given up, or a member needs
+     * room for a snapshot from the leader beside its own.
+     */
+    void addSpaceIfDue() {
+        if (timeline.nowNs() < operatorAtNs) {
+            return;
+        }
+        operatorAtNs = timeline.nowNs() + OPERATOR_NS;
+        final boolean isHeldByFallback = filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
+        final long firstIndex = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().firstIndex()).max().orElse(0);
+        final long[] applied = members.stream().mapToLong(member -> member.isUp() ? member.engine().appliedIndex() : Long.MAX_VALUE).toArray();
+        for (int id = 0; id < seenApplied.length; id++) {
+            if (isHeldByFallback || applied[id] == seenApplied[id] && applied[id] > 0 && applied[id] < firstIndex - 1) {
+                members.get(id).enlargeVolume();
+            }
+        }
+        seenProgress = filler.progressCount();
+        seenApplied = applied;
     }
 
     private void crashIfDue() {

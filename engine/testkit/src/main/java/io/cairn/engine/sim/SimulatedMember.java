@@ -46,7 +46,7 @@ final class SimulatedMember {
     private final MemberHooks hooks;
     private final SnapshotChecker snapshots;
     private final PassingErrors errors;
-    private final long capacityBytes;
+    private long capacityBytes;
     private SimulatedStorageIo disk;
     private FaultPlan diskFault = FaultPlan.NONE;
     private StorageEngine engine;
@@ -576,6 +576,13 @@ final class SimulatedMember {
     void freeDisk() {
         disk.capacityBytes(capacityBytes);
         isFull = false;
+    }
+
+    /** The operator gives it as much space as it wants. */
+    void enlargeVolume() {
+        coverage.add(Coverage.Event.VOLUME_ENLARGED, capacityBytes < CAPACITY_BYTES ? 1 : 0);
+        capacityBytes = CAPACITY_BYTES;
+        disk.capacityBytes(capacityBytes);
     }
 
     /** @param value whether writes have filled the volumes of the cluster, and deletes have not yet emptied them. */
