@@ -158,7 +158,7 @@ public final class Planner {
             // The more headroom is left, the more a cycle must free. With a fallback it would take two, so that is given up first.
             final boolean isLastResort = now.isFull && now.isIdle || now.isLogFull || plan.headroomBytes < -margin / 3;
             final long shareMin = isLastResort ? 0 : now.liveStoredBytes / COPIED_PER_FREED_MAX;
-            final long wanted = Math.max(margin / 8, Math.max(shareMin, Math.min(plan.headroomBytes, now.liveStoredBytes / 2)));
+            final long wanted = Math.max(margin / 8 + now.overheadBytes, Math.max(shareMin, Math.min(plan.headroomBytes, now.liveStoredBytes / 2)));
             final boolean hasFallback = limits.hasFallback() && !now.isFallbackDropped;
             if ((!hasFallback || !limits.mayDropFallback()) && (now.isCompacting || (hasFallback ? now.wasteBytes : now.deadBytes) >= wanted)) {
                 return Reason.SPACE;
@@ -178,7 +178,8 @@ public final class Planner {
         plan.slowRoomBytesMin = 1;
         final double leftNs = now.isWriting && now.progress > HEAD_START ? now.writingNs * (1 - now.progress) / now.progress : now.durationNs;
         plan.horizonNs = HORIZON_MIN_NS + (long)leftNs;
-        if (now.isStarting || now.isClosing) {
+        // Nobody waits for the replay of a follower.
+        if (now.isStarting && !now.isFollowing || now.isClosing) {
             return;
         }
         // A follower that applied more slowly would only have more to replay, and waiting is of no use while snapshots fail.
