@@ -102,7 +102,10 @@ public final class Planner {
         if (now.isDemanded) {
             return Reason.ON_DEMAND;
         }
-        if (now.isBackingOff) {
+        // Each snapshot takes room of its own. Without headroom, one of a few entries is not worth that while more are about to be applied.
+        final long contentBytes = now.nextDirtyBytes + now.logBytes + now.shrunkBytes;
+        final boolean isTooSmall = plan.headroomBytes < 0 && now.unappliedBytes > 0 && contentBytes < margin / 8;
+        if (now.isBackingOff || isTooSmall && !now.isCacheDirty && !now.isFailing) {
             return Reason.NONE;
         }
         final Reason configured = configuredTrigger(limits, now);
@@ -116,7 +119,7 @@ public final class Planner {
             return Reason.DIRTY;
         }
         final long dueBytes = Math.max(margin / 8, now.isFull ? 0 : plan.headroomBytes / 2);
-        if (plan.isShortOfSpace && now.nextDirtyBytes + now.logBytes + now.shrunkBytes >= dueBytes) {
+        if (plan.isShortOfSpace && contentBytes >= dueBytes) {
             return Reason.SPACE;
         }
         final boolean isWorthIt = isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes);

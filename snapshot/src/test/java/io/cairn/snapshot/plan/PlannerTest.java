@@ -289,6 +289,18 @@ final class PlannerTest {
     }
 
     @Test
+    void shouldNotSpendTheReserveOnTinySnapshotsWhileEntriesWaitToBeApplied() {
+        limits = NO_FALLBACK;
+        planWithHeadroom(-MIB);
+        now.isLogFull = true;
+        assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
+        now.unappliedBytes = MARGIN;
+        assertPlan(Action.NONE, Reason.NONE);
+        now.logBytes = MARGIN / 8;
+        assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
+    }
+
+    @Test
     void shouldLetTheApplierGoOnWhileNothingIsReclaimed() {
         limits = NO_FALLBACK;
         now.isFull = true;

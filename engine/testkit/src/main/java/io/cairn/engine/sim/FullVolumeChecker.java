@@ -14,6 +14,7 @@ final class FullVolumeChecker {
     private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
     private static final long CRASH_MEAN_NS = 200 * Timeline.MS;
     private static final long OPERATOR_NS = 2_000 * Timeline.MS;
+    private static final int BACKLOG_ENTRIES = 200;
     private static final int CRASHES_MAX = 3;
 
     private final SimulatedCluster cluster;
@@ -63,8 +64,8 @@ final class FullVolumeChecker {
     }
 
     /**
-     * After healing, an operator adds space in the two cases in which no way out is promised: the fallback may not be given up, or a member needs
-     * room for a snapshot from the leader beside its own.
+     * After healing, an operator adds space where no way out is promised: the fallback may not be given up, or a member has fallen so far behind that
+     * it needs room for a snapshot from the leader, or for a long log that it has not applied.
      */
     void addSpaceIfDue() {
         if (timeline.nowNs() < operatorAtNs) {
@@ -75,7 +76,10 @@ final class FullVolumeChecker {
         final long firstIndex = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().firstIndex()).max().orElse(0);
         final long[] applied = members.stream().mapToLong(member -> member.isUp() ? member.engine().appliedIndex() : Long.MAX_VALUE).toArray();
         for (int id = 0; id < seenApplied.length; id++) {
-            if (isHeldByFallback || applied[id] == seenApplied[id] && applied[id] > 0 && applied[id] < firstIndex - 1) {
+            final StorageEngine engine = members.get(id).engine();
+            final boolean isBehind = engine != null && !engine.isLeader() && (engine.committedIndex() - applied[id] > BACKLOG_ENTRIES ||
+                applied[id] == seenApplied[id] && applied[id] > 0 && applied[id] < firstIndex - 1);
+            if (isHeldByFallback || isBehind) {
                 members.get(id).enlargeVolume();
             }
         }

@@ -44,7 +44,7 @@ record Variant(
             random.nextInt(4) == 0 && !isSingleNode,
             random.nextInt(7) == 0 && !isLargeState,
             random.nextInt(5) < 2,
-            random.nextInt(isSingleNode ? 2 : 10) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0,
+            random.nextInt(isSingleNode ? 2 : 20) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0,
             isSingleNode && random.nextInt(3) > 0);
     }
 

@@ -233,6 +233,9 @@ final class VolumeFiller implements ReplyHandler {
         if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= REFUSED_NS) {
             fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
             enter(Phase.FULL, Coverage.Event.VOLUME_FULL);
+        } else if (phase == Phase.FILLING && rows.acknowledgedBytes() > cluster.mix.variant().volume()) {
+            // The operator has added space.
+            phase = Phase.FULL;
         } else if (phase == Phase.FULL && nowNs >= fullUntilNs && inFlight.isEmpty()) {
             planDeletions();
             enter(Phase.DELETING, Coverage.Event.DELETE_ON_A_FULL_VOLUME);

@@ -47,6 +47,10 @@ final class VolumeRows {
         acknowledged.remove(row);
     }
 
+    long acknowledgedBytes() {
+        return (long)acknowledged.size() * VALUE_BYTES;
+    }
+
     /** @return the rows that may be stored, in order. */
     SortedSet<Integer> written() {
         final SortedSet<Integer> written = new TreeSet<>(acknowledged.keySet());
