@@ -64,7 +64,9 @@ final class HouseTest {
             .or(resideInAPackage("io.cairn.wal..").and(not(resideInAPackage("io.cairn.wal.io..")))));
 
     @ArchTest
-    static final ArchRule SNAPSHOTS_ARE_USED_BY_THEIR_FRONT_DOOR = noClasses().that().resideOutsideOfPackage("io.cairn.snapshot..")
+    static final ArchRule SNAPSHOTS_ARE_USED_BY_THEIR_FRONT_DOOR = noClasses()
+        // The simulator damages single page records, so it knows the format.
+        .that().resideOutsideOfPackages("io.cairn.snapshot..", "io.cairn.engine.sim..")
         .should().dependOnClassesThat(resideInAPackage("io.cairn.snapshot..")
             .and(not(resideInAnyPackage("io.cairn.snapshot", "io.cairn.snapshot.plan"))));
 

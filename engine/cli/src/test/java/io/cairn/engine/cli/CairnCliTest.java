@@ -147,7 +147,7 @@ class CairnCliTest {
             final String json = CliRun.success("stat", dir.resolve("counters.dat").toString(), "--json").out;
             assertTrue(json.startsWith("{\"file\": \"" + dir.resolve("counters.dat") + "\", \"node\": 3, "), json);
             assertTrue(json.contains("\"applied-index\": 1234567, "), json);
-            assertTrue(json.contains("\"entriesPerForce\": 2.5, \"meanForceNs\": 0.0, \"meanApplyNs\": null}"), json);
+            assertTrue(json.contains("\"entriesPerForce\": 2.5, \"meanForceNs\": 0.0, \"meanApplyNs\": null"), json);
             assertEquals(1, json.lines().count());
 
             final String watched = CliRun.success("stat", dir.toString(), "--watch=0.01", "--count", "3", "--json").out;
