@@ -40,6 +40,9 @@ final class Headroom {
     static long cleaningBytesMax(final PlanLimits limits, final Measurements now, final long headroomBytes) {
         final long leastBytes = stepBytesMin(limits, now);
         final long fileBytes = Math.max(leastBytes, now.cleaningRoomBytes / 2) + Math.max(0, headroomBytes) / 2;
+        if (now.isWriting && copiesFreeNothing(limits, now)) {
+            return Math.max(0, headroomBytes) / 2;
+        }
         return canCompact(limits, now) ? Math.max(leastBytes / 2, fileBytes - now.nextDirtyBytes) : 0;
     }
 
@@ -50,7 +53,8 @@ final class Headroom {
 
     /** The headroom once every dead byte and the log are reclaimed, less the slack without which cleaning would copy too much for what it frees. */
     static long capacityLeftBytes(final PlanLimits limits, final Measurements now, final long marginBytes) {
-        final long reclaimableBytes = now.wasteBytes + (now.isLogApart ? 0 : now.logUsedBytes) + Math.min(now.shrunkBytes, now.liveStoredBytes);
+        final long reclaimableBytes =
+            now.wasteBytes + now.cleanedBytes + (now.isLogApart ? 0 : now.logUsedBytes) + Math.min(now.shrunkBytes, now.liveStoredBytes);
         final long reserveBytes = mustKeepFallback(limits) ? now.liveStoredBytes : Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now));
         return now.freeBytes + reclaimableBytes - reserveBytes - marginBytes - now.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE;
     }
@@ -59,9 +63,15 @@ final class Headroom {
         return limits.hasFallback() && !limits.mayDropFallback();
     }
 
+    /** A fallback that must stay keeps the old files, and only a compaction is sure to go on until they are freed. */
+    private static boolean copiesFreeNothing(final PlanLimits limits, final Measurements now) {
+        return mustKeepFallback(limits) && !now.isCompacting;
+    }
+
     /** What must stay free on the volume of the snapshots. */
     static long neededBytes(final PlanLimits limits, final Measurements now) {
-        return snapshotBytes(now) + now.overheadBytes + Math.max(0, cleaningBytes(limits, now) - now.copyingBytes);
+        final long creditBytes = copiesFreeNothing(limits, now) ? 0 : now.copyingBytes;
+        return snapshotBytes(now) + now.overheadBytes + Math.max(0, cleaningBytes(limits, now) - creditBytes);
     }
 
     /** What must be free to finish the snapshot in progress and to write the next one. */
@@ -93,7 +103,10 @@ final class Headroom {
 
     /** Whether a compaction can finish. */
     static boolean canCompact(final PlanLimits limits, final Measurements now) {
-        final long roomBytes = mustKeepFallback(limits) ? now.cycleRoomBytes : now.cleaningRoomBytes;
+        // Cycles that were begun, perhaps before a restart, go on step by step as long as that leaves the margin to deletes.
+        final long stepBytes = Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now)) + marginBytes(limits, now.freeBytes + now.usedBytes);
+        final long cycleBytes = now.isFull || now.isCompacting ? Math.min(now.cycleRoomBytes, stepBytes) : now.cycleRoomBytes;
+        final long roomBytes = mustKeepFallback(limits) ? cycleBytes : now.cleaningRoomBytes;
         return now.freeBytes - now.unwrittenBytes + now.copyingBytes > roomBytes + now.overheadBytes;
     }
 }

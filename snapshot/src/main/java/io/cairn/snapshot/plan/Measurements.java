@@ -20,6 +20,8 @@ public final class Measurements {
     /** What a compaction would free in the newest chain, and in all. */
     public long deadBytes;
     public long wasteBytes;
+    /** Without a fallback: files outside the newest chain, which are about to be removed. */
+    public long cleanedBytes;
     /** How long the last snapshot took. */
     public long durationNs;
 
@@ -72,7 +74,7 @@ public final class Measurements {
     public long writingBytes;
     /** The room that cleaning the whole chain needs. */
     public long cleaningRoomBytes;
-    /** The same while a fallback is kept: the rest of a cycle, or two cycles if there is no fallback yet that they would free. */
+    /** The same while a fallback is kept: the rest of two cycles, less the old fallback that the first one frees. */
     public long cycleRoomBytes;
     /** The files of a state machine, which each snapshot writes again. */
     public long machineBytes;

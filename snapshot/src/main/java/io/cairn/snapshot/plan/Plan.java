@@ -18,6 +18,8 @@ public final class Plan {
     public Reason reason = Reason.NONE;
     /** Whether what is in progress ignores {@code snapshot.rate}. */
     public boolean isUnthrottled;
+    /** Whether a compaction that the planner has begun is still wanted. */
+    public boolean continuesCompaction;
     /** The most that one snapshot may copy from older files. */
     public long cleaningBytesMax;
 

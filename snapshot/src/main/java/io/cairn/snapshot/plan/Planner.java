@@ -16,8 +16,9 @@ public final class Planner {
     private static final double REPLAY_DUE_MIN = 0.35;
     private static final double REPLAY_DUE_MAX = 0.7;
     private static final double REPLAY_AT_END = 0.85;
-    /** Writers are slowed from this share of the replay bound on. */
+    /** Writers are slowed between these shares of the replay bound. The rest is for the least pace that they always get. */
     private static final double REPLAY_SLOW = 0.75;
+    private static final double REPLAY_STOP = 0.95;
     /** A snapshot exceeds its rate if the next one's trigger is used up by more than the head start plus this share of its progress. */
     private static final double COMPLETION_TARGET = 0.7;
     private static final double HEAD_START = 0.1;
@@ -62,6 +63,9 @@ public final class Planner {
         final boolean isReclaiming = !now.isFailing && (now.isWriting || now.isFreeing || plan.action != Plan.Action.NONE);
         final boolean isExhausted = headroom <= 0 && !isReclaiming || headroom < -margin && !now.isFreeing;
         plan.isFull = isAtCapacity || (now.isFull ? headroom < margin / 4 : isExhausted);
+        // Half a cycle beside a fallback has taken room and freed none.
+        final boolean isCycleNeeded = Headroom.mustKeepFallback(limits) && headroom < 2 * now.liveStoredBytes + Headroom.lowWaterBytes(margin);
+        plan.continuesCompaction = now.isIdle || plan.isShortOfSpace || isCycleNeeded;
         plan.reservedBytes = Headroom.reservedBytes(limits, now, isReclaiming);
         limitWriters(limits, now, margin, isReclaiming, plan);
         plan.isUnthrottled = now.isClosing || plan.isShortOfSpace ||
@@ -190,7 +194,7 @@ public final class Planner {
         if (boundsReplay && limits.replayNs() > 0 && now.replayNs > 0 && isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
             final double bytesPerNs = (double)now.logBytes / now.replayNs;
             final double afterBytes = (REPLAY_SLOW * limits.replayNs() - now.replayNs) * bytesPerNs;
-            limit(plan, Reason.REPLAY, afterBytes, (limits.replayNs() - now.replayNs) * bytesPerNs);
+            limit(now, plan, Reason.REPLAY, afterBytes, (REPLAY_STOP * limits.replayNs() - now.replayNs) * bytesPerNs);
         }
         final double sampleBytes = limits.unitBytes() / 16.0;
         final double dirtyPerByte = now.isWriting && now.nextLogBytes > sampleBytes ? (double)now.nextDirtyBytes / now.nextLogBytes :
@@ -201,16 +205,18 @@ public final class Planner {
         // While nothing is reclaimed, waiting gains nothing: committed entries keep their log until they are applied and in a snapshot.
         final boolean mayGoOn = !isReclaiming && !now.isFailing && now.freeBytes > Headroom.snapshotBytes(now) + margin / 4;
         final long roomBytes = Math.max(plan.headroomBytes - lowest, mayGoOn ? margin / 8 : Long.MIN_VALUE);
-        limit(plan, Reason.SPACE, (roomBytes - 2 * margin) / costPerByte, roomBytes / costPerByte);
+        limit(now, plan, Reason.SPACE, (roomBytes - 2 * margin) / costPerByte, roomBytes / costPerByte);
     }
 
-    private static void limit(final Plan plan, final Reason reason, final double afterBytes, final double untilBytes) {
+    private static void limit(final Measurements now, final Plan plan, final Reason reason, final double afterBytes, final double untilBytes) {
         if (afterBytes <= 0 && plan.slowAfterBytes == 0 ? untilBytes < plan.slowUntilBytes : afterBytes < plan.slowAfterBytes) {
             plan.slowReason = reason;
             plan.slowAfterBytes = (long)Math.max(0, afterBytes);
             plan.slowUntilBytes = (long)Math.max(0, untilBytes);
             final long floorNs = reason == Reason.SPACE ? SPACE_FLOOR_NS : REPLAY_FLOOR_NS;
-            plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(floorNs, 16 * plan.horizonNs));
+            // A snapshot that is overdue may take as long again.
+            final long waitNs = Math.max(plan.horizonNs, now.isWriting ? now.writingNs : 0);
+            plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(floorNs, 16 * waitNs));
         }
     }
 

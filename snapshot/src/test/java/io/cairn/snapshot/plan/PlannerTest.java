@@ -344,7 +344,7 @@ final class PlannerTest {
         now.replayNs = 2 * SECOND;
         assertEquals(Reason.REPLAY, plan().slowReason);
         assertEquals(10 * MIB, plan.slowAfterBytes, 1);
-        assertEquals(20 * MIB, plan.slowUntilBytes, 1);
+        assertEquals(18 * MIB, plan.slowUntilBytes, 1);
 
         now.logBytes = 50 * MIB;
         now.replayNs = 5 * SECOND;

@@ -57,6 +57,8 @@ final class SnapshotSchedule {
     private long activeLogBytes;
     private long measuredBytes = -1;
     private long measuredIndex = -1;
+    /** The newest snapshot, or the one that was the newest when the compaction began. */
+    private SnapshotManifest nextFallback;
     private boolean wasCompacting;
     private boolean wasFallbackDropped;
 
@@ -167,15 +169,21 @@ final class SnapshotSchedule {
             now.overheadBytes = store.upkeep().overheadBytes();
             now.deadBytes = store.upkeep().deadBytes();
             now.wasteBytes = store.upkeep().wasteBytes();
+            final long chainBytes = store.newest().map(store::chainBytes).orElse(0L);
+            now.cleanedBytes = limits.hasFallback() && !now.isFallbackDropped ? 0 : store.allBytes() - chainBytes;
             now.machineBytes = store.newest().stream().flatMap(newest -> newest.files().stream())
                 .filter(file -> file.name().startsWith(MachineFiles.DIRECTORY + '/') && !file.linked()).mapToLong(SnapshotFile::lengthBytes).sum();
-            final long cyclesBytes = (store.releasableIndex() == 0 ? 2 : 1) * now.liveStoredBytes;
-            final long leftBytes = store.upkeep().compactionBytesLeft();
-            // The first of two cycles frees the old fallback.
-            final long cycleLeftBytes = leftBytes > now.liveStoredBytes && store.releasableIndex() > 0 ? leftBytes - now.liveStoredBytes : leftBytes;
-            now.cycleRoomBytes = now.isCompacting ? Math.min(cyclesBytes, cycleLeftBytes) : cyclesBytes;
+            now.cycleRoomBytes = limits.hasFallback() && !limits.mayDropFallback() ? cycleRoomBytes() : 0;
             volume.onChanged();
         }
+    }
+
+    /** A compaction takes two cycles. The first frees only the old fallback, which is smaller than the second if the state has grown. */
+    private long cycleRoomBytes() {
+        final long liveBytes = now.liveStoredBytes;
+        nextFallback = now.isCompacting ? nextFallback : store.newest().orElse(null);
+        final long leftBytes = now.isCompacting ? store.upkeep().compactionBytesLeft() : 2 * liveBytes;
+        return leftBytes <= liveBytes ? leftBytes : leftBytes - Math.min(liveBytes, volume.freedBytes(nextFallback));
     }
 
     /** Any thread. */

@@ -315,7 +315,7 @@ public final class SnapshotterAgent implements Agent {
         now.isFallbackNeeded = isClosing || isReceiving() || store.newestIndex() > positions.applied.get() || volume.hasFailedToVerify(nowNs);
         now.writingNs = nowNs - begunNs;
         now.hasTooManyCopies = state == State.WRITING && exceedsRateToSaveMemory && cache.hasTooManyCopies();
-        plannedCompaction.measure(nowNs, now, now.isIdle || plan.isShortOfSpace, compaction.isRunning());
+        plannedCompaction.measure(nowNs, now, plan.continuesCompaction, compaction.isRunning());
         plan = schedule.plan(nowNs, cache.snapshotIndex(), writer);
         log.allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isReleasing());
         log.allocator().spareMemory(store.exceedsMemory());

@@ -196,6 +196,17 @@ final class VolumeUpkeep {
         return true;
     }
 
+    /** What the volume of the snapshots gets back when a snapshot becomes the fallback; 0 for null, or for one that is gone. */
+    long freedBytes(final SnapshotManifest fallback) {
+        if (fallback == null || !store.list().contains(fallback)) {
+            return 0;
+        }
+        final long logBytes = isLogApart ? 0 : log.sizeBytesBefore(fallback.index()) - log.sizeBytesBefore(store.releasableIndex());
+        final long olderBytes = store.listWithParts().stream().filter(each -> each.name().compareTo(fallback.name()) <= 0)
+            .mapToLong(SnapshotManifest::storedBytes).sum();
+        return Math.max(0, logBytes) + olderBytes - store.chainBytes(fallback);
+    }
+
     /** Whether the log no longer continues any snapshot that is independent of the newest. */
     boolean lacksFallback() {
         return store.releasableIndex() + 1 < log.firstIndex();
