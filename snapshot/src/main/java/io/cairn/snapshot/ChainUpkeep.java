@@ -92,6 +92,8 @@ final class ChainUpkeep {
         pace.storedBytes = storedBytes(chain);
         pace.liveBytes = neededBytes;
         pace.changedBytes = estimatedBytes(base, changedPages);
+        final double stateBytes = Arrays.stream(neededBytes).sum() + pace.changedBytes;
+        pace.pageBytes = (long)(stateBytes * base.liveBytes() / Math.max(1, base.liveStoredBytes()));
         pace.logBytes = logBytes(index);
         pace.otherBytes = Math.max(0, pace.logBytes - logBytes(base.index())) / 2 + base.machineBytes();
         pace.copyBytesMax = Math.min(copyBytesMax, freeBytes(base, changedPages));

@@ -123,13 +123,14 @@ public final class SnapshotWriter {
         try {
             final long before = bytesWritten;
             final State begun = state;
-            final int pagesBefore = begun == State.PAGES ? build.pages().writtenPages() : 0;
+            final int changedBefore = changedPagesLeft;
+            final long copiedBefore = copiedBytesLeft;
             final int work = step();
             listener.onWritten(bytesWritten - before);
-            // Pages count with their size in memory, because compressing them takes processor time.
+            // Changed pages count with their size in memory, because compressing them takes processor time.
             rate.spent(switch (begun) {
                 case WALKING -> WALK_PAGES * WALK_BYTES;
-                case PAGES -> (long)(build.pages().writtenPages() - pagesBefore) * arena.pageSize();
+                case PAGES -> (long)(changedBefore - changedPagesLeft) * arena.pageSize() + copiedBefore - copiedBytesLeft;
                 default -> bytesWritten - before;
             }, nowNs);
             return work;

@@ -6,16 +6,17 @@ import java.util.Arrays;
  * Decides which live pages of its chain a snapshot copies, so that old files can be removed. Pure.
  *
  * <p><i>Waste</i> is the dead bytes of the chain plus half the log that the fallback keeps: the fallback is as large as the chain, so a dead byte is
- * stored twice and a byte of log once. While the waste is below the live bytes, nothing is copied. Above that, the bytes copied per byte written
- * grow with the waste, and the chain settles at about twice its live bytes.
+ * stored twice and a byte of log once. The <i>allowance</i> is the live bytes, plus an eighth of what compression saves. While the waste is below it,
+ * nothing is copied. Above it, the bytes copied per byte written grow with the waste, and the chain settles at about twice its live bytes.
  */
 public final class CleaningPace {
-    /** Bytes copied per byte written, for each multiple of the live bytes by which the waste exceeds them. */
+    /** Bytes copied per byte written, for each multiple of the live bytes by which the waste exceeds the allowance. */
     private static final double GAIN = 3;
     private static final double COPIED_PER_WRITTEN_MAX = 4;
     /** Cleaning that frees this many times what it copies does not wait for writes. */
     private static final int CHEAP_FILE_FACTOR = 8;
     private static final int CHEAP_CHAIN_FACTOR = 3;
+    private static final int SAVED_BYTES_PER_WASTED_BYTE = 8;
     /** A step is at least this part of the state. */
     private static final int STEPS_PER_CYCLE = 16;
     /** A reader follows no chain of more than 1,000 elements. */
@@ -27,6 +28,8 @@ public final class CleaningPace {
     public long[] liveBytes;
     /** Estimated size of the changed pages. */
     public long changedBytes;
+    /** The size of the state in memory. */
+    public long pageBytes;
     /** Log and machine files since the base, weighted like the waste. */
     public long otherBytes;
     /** The log that only the fallback needs. */
@@ -67,9 +70,10 @@ public final class CleaningPace {
 
     public Choice choose() {
         final long step = stepBytes == 0 ? 0 : Math.max(stepBytes, stateBytes() / STEPS_PER_CYCLE);
-        final double excess = (double)wasteBytes() / Math.max(1, stateBytes()) - 1;
+        final long allowance = stateBytes() + Math.max(0, pageBytes - stateBytes()) / SAVED_BYTES_PER_WASTED_BYTE;
+        final double excess = (double)(wasteBytes() - allowance) / Math.max(1, stateBytes());
         final long paced = (long)((changedBytes + otherBytes) * Math.max(0, Math.min(COPIED_PER_WRITTEN_MAX, GAIN * excess)));
-        int dueCount = wasteBytes() >= CHEAP_CHAIN_FACTOR * stateBytes() ? liveBytes.length : compactedCount;
+        int dueCount = wasteBytes() >= CHEAP_CHAIN_FACTOR * allowance ? liveBytes.length : compactedCount;
         while (dueCount < liveBytes.length && liveBytes[dueCount] * CHEAP_FILE_FACTOR <= storedBytes[dueCount]) {
             dueCount++;
         }

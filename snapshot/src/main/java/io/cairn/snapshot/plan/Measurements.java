@@ -5,6 +5,7 @@ public final class Measurements {
     /** What was applied since the newest snapshot was frozen. */
     public long entries;
     public long logBytes;
+    /** Since it was published. */
     public long ageNs;
     /** The estimated replay of it after a crash. */
     public long replayNs;
@@ -22,8 +23,9 @@ public final class Measurements {
     public long wasteBytes;
     /** Without a fallback: files outside the newest chain, which are about to be removed. */
     public long cleanedBytes;
-    /** How long the last snapshot took. */
+    /** How long the last snapshot took, and for how much of that it worked instead of waiting for its rate. */
     public long durationNs;
+    public long busyNs;
 
     public boolean isDemanded;
     /** Whether the last snapshot has failed, and whether its backoff still runs. */

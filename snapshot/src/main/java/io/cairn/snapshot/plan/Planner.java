@@ -12,12 +12,13 @@ public final class Planner {
     /** Beyond a limit, writers get the range in which they were slowed once more in this time, or in sixteen horizons if that is longer. */
     private static final long REPLAY_FLOOR_NS = 4_000_000_000L;
     private static final long SPACE_FLOOR_NS = 600_000_000_000L;
-    /** A snapshot begins within these shares of the replay bound, so early that it ends before the third if it is as fast as the last one. */
+    /** A snapshot begins within these shares of the replay bound, so early that it can end before writers are slowed. */
     private static final double REPLAY_DUE_MIN = 0.35;
     private static final double REPLAY_DUE_MAX = 0.7;
-    private static final double REPLAY_AT_END = 0.85;
+    /** How much longer than the last snapshot has worked the next one may take. */
+    private static final double BUSY_MARGIN = 1.5;
     /** Writers are slowed between these shares of the replay bound. The rest is for the least pace that they always get. */
-    private static final double REPLAY_SLOW = 0.75;
+    private static final double REPLAY_SLOW = 0.85;
     private static final double REPLAY_STOP = 0.95;
     /** A snapshot exceeds its rate if the next one's trigger is used up by more than the head start plus this share of its progress. */
     private static final double COMPLETION_TARGET = 0.7;
@@ -153,8 +154,8 @@ public final class Planner {
     }
 
     private static double replayDueShare(final Measurements now) {
-        final double growthWhileWriting = 1 + (double)now.durationNs / Math.max(1, now.ageNs);
-        return Math.max(REPLAY_DUE_MIN, Math.min(REPLAY_DUE_MAX, REPLAY_AT_END / growthWhileWriting));
+        final double growthWhileWriting = 1 + BUSY_MARGIN * now.busyNs / Math.max(1, now.ageNs + now.durationNs);
+        return Math.max(REPLAY_DUE_MIN, Math.min(REPLAY_DUE_MAX, REPLAY_SLOW / growthWhileWriting));
     }
 
     private static Reason compactionReason(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
@@ -222,8 +223,10 @@ public final class Planner {
 
     /** Whether the log grows towards the next snapshot faster than this one is written. */
     private static boolean isLate(final PlanLimits limits, final Measurements now) {
+        // What was left of the replay bound when the snapshot began.
+        final double roomNs = REPLAY_SLOW * limits.replayNs() - Math.max(0, now.replayNs - now.nextReplayNs);
         final double used = Math.max(
-            limits.replayNs() == 0 ? 0 : now.nextReplayNs / (REPLAY_DUE_MIN * limits.replayNs()),
+            limits.replayNs() == 0 ? 0 : now.nextReplayNs / Math.max(1, roomNs),
             limits.logBytes() == 0 ? 0 : (double)now.nextLogBytes / limits.logBytes());
         return now.nextLogBytes >= limits.unitBytes() && used > HEAD_START + COMPLETION_TARGET * now.progress;
     }

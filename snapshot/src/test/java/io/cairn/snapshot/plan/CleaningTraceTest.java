@@ -47,29 +47,29 @@ final class CleaningTraceTest {
 
     @Test
     void shouldBoundTheCostOfUniformOverwritesInLargeSnapshots() {
-        replay("uniform, 4 % of the keys", new DirtyPageTrace(KEYS, 60, KEYS / 25, () -> random.nextInt(KEYS)), 1.7, 5, 0.5);
+        replay("uniform, 4 % of the keys", new DirtyPageTrace(KEYS, 60, KEYS / 25, () -> random.nextInt(KEYS)), 1.55, 5.2, 0.65);
     }
 
     @Test
     void shouldBoundTheCostOfUniformOverwritesInSmallSnapshots() {
-        replay("uniform, 0.4 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 250, () -> random.nextInt(KEYS)), 1.6, 5.2, 0.3);
+        replay("uniform, 0.4 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 250, () -> random.nextInt(KEYS)), 1.5, 5.6, 0.35);
     }
 
     @Test
     void shouldBoundTheCostOfAHotSet() {
         final LongSupplier keys = () -> random.nextInt(random.nextInt(100) == 0 ? KEYS : KEYS / 20);
-        replay("99 % of the puts on 5 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 100, keys), 2.1, 5.8, 0.8);
+        replay("99 % of the puts on 5 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 100, keys), 1.95, 6, 0.9);
     }
 
     @Test
     void shouldBoundTheCostOfASequentialLoad() {
         final long[] next = {0};
-        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.5, 2.7, 2.1);
+        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.4, 2.6, 2.4);
     }
 
     @Test
     void shouldBoundTheCostOfATrickleIntoALargeState() {
-        replay("trickle, 2 puts a snapshot", new DirtyPageTrace(KEYS, 2_500, 2, () -> random.nextInt(KEYS)), 3.8, 5, 0.3);
+        replay("trickle, 2 puts a snapshot", new DirtyPageTrace(KEYS, 2_500, 2, () -> random.nextInt(KEYS)), 3.7, 5.2, 0.35);
     }
 
     private void replay(final String name, final DirtyPageTrace trace, final double writtenMax, final double filesMax, final double logMax) {
@@ -111,6 +111,7 @@ final class CleaningTraceTest {
         pace.storedBytes = chain.stream().mapToLong(element -> element.storedBytes).toArray();
         pace.liveBytes = chain.stream().mapToLong(element -> element.liveBytes).toArray();
         pace.changedBytes = newBytes;
+        pace.pageBytes = (Arrays.stream(pace.liveBytes).sum() + newBytes) * 4096 / PAGE_BYTES;
         pace.otherBytes = puts * LOG_BYTES_PER_PUT / 2;
         pace.logBytes = logBytes();
         pace.copyBytesMax = Long.MAX_VALUE / 4;

@@ -80,7 +80,7 @@ final class PlannerTest {
             row("replay of next to nothing", Reason.NONE, longReplay),
             row("replay during the start", Reason.NONE, someLog.andThen(longReplay).andThen(m -> m.isStarting = true)),
             row("half the replay bound", Reason.NONE, someLog.andThen(m -> m.replayNs = 2 * SECOND)),
-            row("the same with slow snapshots", Reason.REPLAY, someLog.andThen(m -> m.replayNs = 2 * SECOND).andThen(m -> m.durationNs = SECOND)),
+            row("the same with slow snapshots", Reason.REPLAY, someLog.andThen(m -> m.replayNs = 2 * SECOND).andThen(m -> m.busyNs = SECOND)),
             row("idle", Reason.IDLE, idle.andThen(someLog)),
             row("idle after a few entries", Reason.NONE, idle),
             row("idle after a range delete", Reason.IDLE, idle.andThen(m -> m.shrunkBytes = 150 * MIB)));
@@ -343,7 +343,7 @@ final class PlannerTest {
         now.logBytes = 20 * MIB;
         now.replayNs = 2 * SECOND;
         assertEquals(Reason.REPLAY, plan().slowReason);
-        assertEquals(10 * MIB, plan.slowAfterBytes, 1);
+        assertEquals(14 * MIB, plan.slowAfterBytes, 1);
         assertEquals(18 * MIB, plan.slowUntilBytes, 1);
 
         now.logBytes = 50 * MIB;
@@ -391,8 +391,10 @@ final class PlannerTest {
         now.progress = 0.5;
         now.nextLogBytes = 2 * MIB;
         now.nextReplayNs = SECOND / 4;
+        now.replayNs = 2 * SECOND + now.nextReplayNs;
         assertFalse(plan().isUnthrottled);
         now.nextReplayNs = SECOND;
+        now.replayNs = 2 * SECOND + now.nextReplayNs;
         assertTrue(plan().isUnthrottled);
         now.nextReplayNs = 0;
         now.hasTooManyCopies = true;
