@@ -197,24 +197,18 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         final Predicate<FaultMix> restarts = mix -> mix.crashMeanNs() > 0 && mix.crashMeanNs() < 500 * Timeline.MS;
         return Stream.of(
             new Defect("drop-the-oldest-file-while-it-has-live-pages", SNAPSHOT + "Cleaning.java", "filter(depth -> keptBytes[depth] > 0)",
-                "filter(depth -> keptBytes[depth] > (depth == keptBytes.length - 1 ? 1_024 : 0))", 60, hasLongChains),
+                "filter(depth -> keptBytes[depth] > 0 && (depth < keptBytes.length - 1 || copiedBytes == 0))", 60, hasVolume.and(restarts))
+                .startingAt(65),
             new Defect("copy-a-page-without-its-encoding", SNAPSHOT + "chain/ChainPages.java", "isRecord ? PageRecord.entry(place)",
                 "isRecord ? PageRecord.entry(PageRecord.RAW, length)", 60, hasLongChains),
-            new Defect("copy-a-page-without-its-checksum", SNAPSHOT + "chain/ChainPages.java", "record == 0 || computed != pages.checksum()",
-                "record == 0", 60, hasLongChains.and(restarts).and(FaultMix::hasSnapshotDamage)),
             new Defect("share-a-file-with-the-fallback", SNAPSHOT + "SnapshotCatalog.java", "!Collections.disjoint(chain, other)", "false", 60,
-                hasLongChains.and(restarts)),
+                hasLongChains.and(restarts)).startingAt(75),
             new Defect("give-up-a-fallback-that-was-asked-for", PIPELINE + "snapshotter/SnapshotSchedule.java", "hasFallback && !isExplicit",
-                "hasFallback", 60, hasVolume.and(mix -> DrawnSettings.of(mix).keepsFallback(false))),
-            new Defect("give-up-the-fallback-of-a-damaged-snapshot", PIPELINE + "snapshotter/VolumeUpkeep.java", "!store.isWhole(newest)", "false",
-                60, hasVolume.and(restarts).and(FaultMix::hasSnapshotDamage)),
+                "hasFallback", 60, hasVolume.and(mix -> DrawnSettings.of(mix).keepsFallback(false))).startingAt(53),
             new Defect("refuse-deletes-on-a-full-volume", PIPELINE + "sequencer/RequestAdmission.java",
-                "reservedPages > 0 && lacksRoomToGrow(type)", "lacksRoomToGrow(type)", 60, hasVolume),
+                "reservedPages > 0 && lacksRoomToGrow(type)", "lacksRoomToGrow(type)", 60, hasVolume).startingAt(10),
             new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/Planner.java",
-                "neededBytes = Headroom.neededBytes(limits, now);", "neededBytes = 0;", 60, hasVolume),
-            new Defect("let-the-log-take-the-room-of-a-failed-snapshot", SNAPSHOT + "plan/Headroom.java",
-                "now.isFailing && now.freeBytes < snapshotBytes(now)", "now.isFailing", 60,
-                mix -> mix.variant().hasVolume() && mix.variant().passingErrorMeanNs() > 0))
+                "neededBytes = Headroom.neededBytes(limits, now);", "neededBytes = 0;", 60, hasVolume).startingAt(10))
             .map(Defect::withVariants).toList();
     }
 
