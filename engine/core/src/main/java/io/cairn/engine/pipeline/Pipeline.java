@@ -490,6 +490,7 @@ public final class Pipeline implements AutoCloseable {
     @Override
     public void close() {
         isOpen = false;
+        path.positions().writeLimit.isLifted = true;
         sequencerWakeup.signal();
         if (path.remote() != null) {
             path.remote().stop();

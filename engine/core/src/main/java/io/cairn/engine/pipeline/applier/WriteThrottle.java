@@ -81,7 +81,7 @@ final class WriteThrottle {
 
     private boolean isWithin(final WriteLimit limit, final long logBytes) {
         logBytesBefore = logBytes;
-        logBytesMax = limit.fromBytes;
+        logBytesMax = limit.isLifted ? Long.MAX_VALUE : limit.fromBytes;
         if (logBytes < logBytesMax) {
             isLimited = false;
             return true;

@@ -18,4 +18,7 @@ public final class WriteLimit {
     /** Writer: Applier. The time for which committed entries were held back, and why they were last. */
     public volatile long stalledNs;
     public volatile Reason stallReason = Reason.NONE;
+
+    /** Set by a close, which waits for every committed entry to be applied. */
+    public volatile boolean isLifted;
 }
