@@ -92,7 +92,7 @@ final class BackupIntegrityTest {
     @Test
     void shouldCopyADamagedBaseAgainAndSaySo() {
         final long last = backUpChainAndTail();
-        rig.flip(rig.files(BACKUP, "pages.dat").get(0), 5_000);
+        rig.flip(rig.files(BACKUP, "pages.dat").get(0), 4_100);
         assertTrue(rig.take(rig.backup().retain(2), Source.ENGINE).warnings().get(0).contains("pages.dat"));
         assertEquals(last, rig.verified(rig.backup()::restore));
         assertEquals(List.of(), rig.take(rig.backup(), Source.ENGINE).warnings());

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -157,7 +158,9 @@ final class BackupTest {
             members.launch(dir, false, 3);
             try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
                 for (int i = 0; i < KEYS; i++) {
-                    store.putAsync(key(i), new byte[1_000]);
+                    final byte[] incompressible = new byte[1_000];
+                    new SplittableRandom(i).nextBytes(incompressible);
+                    store.putAsync(key(i), incompressible);
                 }
                 store.put(key(0), new byte[1]);
                 final SnapshotCopy.Result first = new Backup(target).take(client);

@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -46,13 +47,20 @@ final class DiskSpaceTest {
         return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
     }
 
+    /** Incompressible. */
+    private static byte[] value(final long seed) {
+        final byte[] value = new byte[VALUE_BYTES];
+        new SplittableRandom(seed).nextBytes(value);
+        return value;
+    }
+
     /** Writes some mebibytes, going round in a state of a given size. */
     private static void write(final StorageEngine engine, final int mebibytes, final int stateMebibytes) {
         try (KeyValueStore store = engine.keyValueStore()) {
             for (int first = 0; first < mebibytes * KEYS_PER_MIB; first += BATCH_KEYS) {
                 final WriteBatch batch = new WriteBatch();
                 for (int i = first; i < first + BATCH_KEYS; i++) {
-                    batch.put(0, key(i % (stateMebibytes * KEYS_PER_MIB)), new byte[VALUE_BYTES], Duration.ZERO);
+                    batch.put(0, key(i % (stateMebibytes * KEYS_PER_MIB)), value(i), Duration.ZERO);
                 }
                 store.write(batch);
             }

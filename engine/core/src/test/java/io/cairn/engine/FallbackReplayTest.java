@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -16,7 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A state beyond its cache recovers from an older full snapshot and the log, after the increments between them were removed. */
+/** A state beyond its cache recovers from the snapshot of one cleaning cycle ago and the log. */
 @Tag("full")
 final class FallbackReplayTest {
     private static final int KEYS = 1000;
@@ -34,7 +33,7 @@ final class FallbackReplayTest {
     }
 
     @Test
-    void shouldLoseNothingWhenTheNewestFullSnapshotIsDamaged() {
+    void shouldLoseNothingWhenTheOldestFileOfTheChainIsDamaged() {
         cluster.disk(0, disk);
         cluster.launch(0);
         for (int key = 0; key < KEYS; key++) {
@@ -50,15 +49,13 @@ final class FallbackReplayTest {
         final Path dir = disk.files().stream().filter(file -> file.endsWith("pages.dat")).findAny().orElseThrow().getParent().getParent();
         final SnapshotVerifier verifier = new SnapshotVerifier(disk);
         final List<SnapshotManifest> all = verifier.names(dir).stream().map(name -> verifier.manifest(dir, name)).toList();
-        final SnapshotManifest merged =
-            all.stream().filter(each -> !each.isIncremental()).max(Comparator.comparing(SnapshotManifest::name)).orElseThrow();
-        final SnapshotManifest fallback = all.get(all.indexOf(merged) - 1);
-        assertTrue(!fallback.isIncremental() && fallback.index() < merged.index(), all::toString);
-        disk.damage(dir.resolve(merged.name()).resolve("pages.idx"), 10, (byte)99);
+        final SnapshotManifest newest = all.get(all.size() - 1);
+        final String oldest = newest.isIncremental() ? newest.oldest() : newest.name();
+        disk.damage(dir.resolve(oldest).resolve("pages.idx"), 10, (byte)99);
 
         cluster.launch(0);
-
-        assertFalse(disk.exists(dir.resolve(merged.name())));
+        assertFalse(disk.exists(dir.resolve(oldest)));
+        assertTrue(cluster.member(0).storage().restoreReport().loaded().orElseThrow().manifest().name().compareTo(oldest) < 0);
         cluster.driveUntil("the log is replayed", () -> cluster.member(0).appliedIndex() >= applied);
         assertEquals(digest, EngineAccess.digest(cluster.member(0)));
     }

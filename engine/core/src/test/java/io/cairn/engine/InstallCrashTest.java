@@ -123,7 +123,8 @@ final class InstallCrashTest {
         try (AsyncKeyValue client = leader().newClient()) {
             for (int i = 0; i < count; i++) {
                 key.putLong(8, written % 150);
-                value.putLong(0, written++);
+                // An increment is sent only if it is smaller than the snapshot, which is compressed.
+                new SplittableRandom(written++).nextBytes(value.byteArray());
                 answered = 0;
                 assertTrue(client.put(AsyncKeyValue.DEFAULT_TABLE, key, 0, 16, value, 0, VALUE_LENGTH) >= 0);
                 driveUntil("no answer", () -> client.poll(this::onReply, 10) >= 0 && answered > 0);

@@ -211,7 +211,7 @@ final class LargeStateTest {
         final String name = manifest.base().isPresent() ? manifest.base().get().name() : manifest.name();
         final Path file = dir.resolve("snapshots").resolve(name).resolve("pages.dat");
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-            for (long at = 4096 + 100; at < bytes.length(); at += 4096) {
+            for (long at = 4096 + 100; at < bytes.length(); at += 1024) {
                 bytes.seek(at);
                 final int before = bytes.read();
                 bytes.seek(at);

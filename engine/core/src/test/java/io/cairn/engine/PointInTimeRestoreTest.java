@@ -149,7 +149,7 @@ final class PointInTimeRestoreTest {
         final String earlier = rig.snapshot().name();
         final long last = rig.put(150);
         take(Source.ENGINE);
-        rig.flip(rig.files(BACKUP, "pages.dat").get(1), 5_000);
+        rig.flip(rig.files(BACKUP, "pages.dat").get(1), 4_100);
         assertRefused("pages.dat", () -> rig.assertRestores(last));
         assertEquals(last, rig.verified(context -> rig.backup().restoreUntil(context, earlier, last)));
     }

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -38,7 +39,6 @@ final class SnapshotFileDamageTest {
     private static final String MANIFEST = SnapshotManifest.FILE_NAME;
     private static final String PAGES = "pages.dat";
     private static final String INDEX = "pages.idx";
-    private static final int SNAPSHOTS = 4;
     private static final int[] PAGE_HEADER_FIELDS = {0, 8, 12, 16, 20, 24, 28, 32, 36, 40, 48, 56, 64, 72, 100, 4091, 4092};
     private static final int[] INDEX_FIELDS = {0, 8, 12, 28, 32, 56, 72, 80, 100, 4087, 4088, 4092};
 
@@ -48,7 +48,7 @@ final class SnapshotFileDamageTest {
     private HandDrivenCluster cluster;
     private int tried;
 
-    /** Which of a member's snapshots: two chains of a full one and an increment are there, and the log behind the older chain is gone. */
+    /** Which of a member's snapshots: a fallback, a full one and an increment are there, and the log before the fallback is gone. */
     private enum Which {
         /** The newest alone, an increment. */
         NEWEST,
@@ -72,7 +72,6 @@ final class SnapshotFileDamageTest {
     private void found() {
         cluster = new HandDrivenCluster(dir, 3, 3)
             .set("log.trailing.entries", "0")
-            .set("snapshot.chain.max", "1")
             .set("cluster.snapshot.increments", "false")
             .set("error.log.size", "2m");
         for (int id = 0; id < 3; id++) {
@@ -115,18 +114,18 @@ final class SnapshotFileDamageTest {
         return new SnapshotVerifier(STORAGE).manifest(snapshots(VICTIM), name);
     }
 
-    /** Until there is an increment on a full one, and such a chain behind it that shares no file with the first. */
+    /** Leaves an increment on a full one, and behind them a fallback that shares no file with either. */
     private void takeSnapshots() {
-        boolean isComplete = false;
-        while (!isComplete) {
-            cluster.put(1);
-            cluster.takeSnapshot(VICTIM);
-            final List<String> names = names(VICTIM);
-            isComplete = names.size() >= SNAPSHOTS;
-            for (int i = 0; isComplete && i < SNAPSHOTS; i++) {
-                isComplete = manifest(names.get(names.size() - 1 - i)).isIncremental() == (i % 2 == 0);
-            }
-        }
+        cluster.put(1);
+        cluster.awaitEqualStates();
+        final CompletableFuture<?> compacted = cluster.member(VICTIM).compact();
+        cluster.driveUntil("the snapshots are compacted", compacted::isDone);
+        compacted.join();
+        cluster.put(1);
+        cluster.awaitEqualStates();
+        assertTrue(cluster.takeSnapshot(VICTIM).isIncremental());
+        final List<String> names = names(VICTIM);
+        assertTrue(names.size() > 2 && !manifest(names.get(names.size() - 2)).isIncremental(), names::toString);
     }
 
     private static void flip(final Path path, final long at) throws IOException {
@@ -157,7 +156,7 @@ final class SnapshotFileDamageTest {
         cases.add(new Case("first page", PAGES, false, file -> flip(file, 4096 + 9)));
         cases.add(new Case("last byte", PAGES, false, file -> flip(file, size(file) - 1)));
         cases.add(new Case("every page", PAGES, file -> {
-            for (long at = 4096 + 100; at < size(file); at += 4096) {
+            for (long at = 4096; at < size(file); at += 32) {
                 flip(file, at);
             }
         }));

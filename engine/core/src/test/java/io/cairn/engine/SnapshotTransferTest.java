@@ -30,6 +30,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -215,7 +216,8 @@ final class SnapshotTransferTest {
         try (AsyncKeyValue client = members[leader].newClient()) {
             for (int i = 0; i < count; i++) {
                 key.putLong(8, from + i, ByteOrder.BIG_ENDIAN);
-                value.putLong(0, from + i);
+                // Incompressible, because tests count the bytes that are sent.
+                new SplittableRandom(from + i).nextBytes(value.byteArray());
                 while (client.put(AsyncKeyValue.DEFAULT_TABLE, key, 0, 16, value, 0, VALUE_LENGTH) < 0) {
                     client.poll(this::onReply, 100);
                     assertNull(members[leader].failure(), "the leader failed");

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -19,7 +20,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** A member that knows of no other member cannot get a snapshot from one, so it stops where a single node does. */
 @Tag("full")
 final class SoleMemberDamageTest {
-    private static final int PAGE_BYTES = 4096;
+    private static final int HEADER_BYTES = 4096;
+    private static final int RECORD_BYTES_MIN = 32;
 
     private final SimulatedStorageIo disk = new SimulatedStorageIo(1);
     private final HandDrivenCluster cluster = new HandDrivenCluster(Path.of("/data"), 1, 2)
@@ -38,8 +40,10 @@ final class SoleMemberDamageTest {
 
     /** @return the page files, which hold the only copy of the state. */
     private List<Path> fillAndDamage() {
+        final byte[] value = new byte[900];
         for (int i = 0; i < 150; i++) {
-            cluster.put(ReleaseFixture.bytes("key/" + i), new byte[900]);
+            new SplittableRandom(i).nextBytes(value);
+            cluster.put(ReleaseFixture.bytes("key/" + i), value);
         }
         final CompletableFuture<?> compacted = cluster.member(0).compact();
         cluster.driveUntil("the log is compacted", compacted::isDone);
@@ -47,7 +51,7 @@ final class SoleMemberDamageTest {
         assertTrue(cluster.member(0).firstIndex() > 100);
         final List<Path> files = disk.files().stream().filter(file -> file.endsWith("pages.dat")).toList();
         for (final Path file : files) {
-            for (int at = PAGE_BYTES + 100; at < disk.sizeOf(file); at += PAGE_BYTES) {
+            for (int at = HEADER_BYTES; at < disk.sizeOf(file); at += RECORD_BYTES_MIN) {
                 disk.damage(file, at, (byte)(disk.byteAt(file, at) ^ 1));
             }
         }

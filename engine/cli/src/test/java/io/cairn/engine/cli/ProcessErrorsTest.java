@@ -10,8 +10,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -70,8 +72,11 @@ class ProcessErrorsTest {
 
     private Path lines(final int count) throws IOException {
         final StringBuilder text = new StringBuilder();
+        final SplittableRandom random = new SplittableRandom(1);
+        final byte[] incompressible = new byte[150];
         for (int i = 0; i < count; i++) {
-            text.append("key-").append(i).append('\t').append("x".repeat(200)).append('\n');
+            random.nextBytes(incompressible);
+            text.append("key-").append(i).append('\t').append(Base64.getEncoder().encodeToString(incompressible)).append('\n');
         }
         return Files.writeString(dir.resolve("lines"), text);
     }
@@ -192,13 +197,14 @@ class ProcessErrorsTest {
     @Test
     void shouldStopWithAnErrorWhenTheDiskIsFullAndGoOnOnceThereIsRoom() throws IOException, InterruptedException {
         lines(100_000);
-        final Run run = mounted("size=21m", "cairn kv put a b --data-dir mounted/large 2>large; " +
+        final Run run = mounted("size=3m", "cairn kv put a b --data-dir mounted/large 2>large; rm -r mounted/large; " +
+            "mount -o remount,size=21m mounted; " +
             "cairn kv load lines --data-dir mounted/data --profile small >acked 2>load; echo $?; " +
             "cairn kv get key-0 --data-dir mounted/data --profile small 2>full; echo $?; cairn wal verify mounted/data >whole; " +
-            "mount -o remount,size=64m mounted; cairn kv load lines --data-dir mounted/data --profile small | tail -n 1; " +
+            "mount -o remount,size=128m mounted; cairn kv load lines --data-dir mounted/data --profile small | tail -n 1; " +
             "cairn kv get key-99999 --data-dir mounted/data --profile small | wc -c");
         assertLine("large", "cairn: [^\\n]+: the disk has no room for a segment of \\d+ bytes; free some space, or choose [^\\n]+\\n");
-        assertLine("load", "cairn: lines: line \\d+: the disk of the log is full; free space, [^\\n]+\\n");
+        assertLine("load", "cairn: lines: line \\d+: the disk is full; delete data or free space[^\\n]+\\n");
         assertEquals("", read("full"), "what is there can be read");
         assertTrue(read("whole").endsWith(": whole\n"), read("whole"));
         assertTrue(run.out().endsWith("acked 100000\n201\n"), run.out());
