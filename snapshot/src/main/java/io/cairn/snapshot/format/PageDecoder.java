@@ -7,6 +7,7 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
@@ -16,6 +17,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 public final class PageDecoder {
     /** Beyond these, a buffer is mapped for one page and stays until a garbage collection. */
     private static final int BUFFERS = Math.max(64, 4 * Runtime.getRuntime().availableProcessors());
+    /** A mapping in a static pool keeps this class loader alive. The first buffers are therefore direct ones, of which a JVM may have little. */
+    private static final int DIRECT_BUFFERS = 16;
+    private static final AtomicLong ALLOCATED = new AtomicLong();
     /** Slots have a cache line each, and each thread begins at its own. */
     private static final int STRIDE = 16;
     private static final int SIZE = PageDescriptor.PAGE_SIZE_MAX;
@@ -106,7 +110,7 @@ public final class PageDecoder {
                 return buffer;
             }
         }
-        return NativeMemory.allocate(2 * SIZE);
+        return ALLOCATED.getAndIncrement() < DIRECT_BUFFERS ? ByteBuffer.allocateDirect(2 * SIZE) : NativeMemory.allocate(2 * SIZE);
     }
 
     private static void giveBack(final ByteBuffer buffer) {
