@@ -6,17 +6,23 @@ import java.util.Arrays;
  * Decides which live pages of its chain a snapshot copies, so that old files can be removed. Pure.
  *
  * <p><i>Waste</i> is the dead bytes of the chain plus half the log that the fallback keeps: the fallback is as large as the chain, so a dead byte is
- * stored twice and a byte of log once. The <i>allowance</i> is the live bytes, plus an eighth of what compression saves. While the waste is below it,
- * nothing is copied. Above it, the bytes copied per byte written grow with the waste, and the chain settles at about twice its live bytes.
+ * stored twice and a byte of log once. The <i>allowance</i> is four fifths of the live bytes, plus a fifth of what compression saves.
+ * While the waste is below it, nothing is copied. Above it, the bytes copied per byte written grow with the waste, and the chain settles at about
+ * twice its live bytes.
  */
 public final class CleaningPace {
-    /** Bytes copied per byte written, for each multiple of the live bytes by which the waste exceeds the allowance. */
-    private static final double GAIN = 3;
+    /**
+     * The bytes copied per byte written equal the excess over the allowance, as a share of the live bytes. A steeper rule oscillates under uniform
+     * writes, whose excess stays below the knee. Cold data needs more copies, and gets them beyond it.
+     */
+    private static final double KNEE = 0.3;
+    private static final double GAIN_BEYOND_KNEE = 3;
+    /** A file of which this share is due is cleaned entirely, because a partly cleaned one takes room and frees none. */
+    private static final double ROUND_UP_SHARE = 0.2;
     private static final double COPIED_PER_WRITTEN_MAX = 4;
     /** Cleaning that frees this many times what it copies does not wait for writes. */
     private static final int CHEAP_FILE_FACTOR = 8;
     private static final int CHEAP_CHAIN_FACTOR = 3;
-    private static final int SAVED_BYTES_PER_WASTED_BYTE = 8;
     /** A step is at least this part of the state. */
     private static final int STEPS_PER_CYCLE = 16;
     /** A reader follows no chain of more than 1,000 elements. */
@@ -70,15 +76,28 @@ public final class CleaningPace {
 
     public Choice choose() {
         final long step = stepBytes == 0 ? 0 : Math.max(stepBytes, stateBytes() / STEPS_PER_CYCLE);
-        final long allowance = stateBytes() + Math.max(0, pageBytes - stateBytes()) / SAVED_BYTES_PER_WASTED_BYTE;
+        final long allowance = (4 * stateBytes() + Math.max(0, pageBytes - stateBytes())) / 5;
         final double excess = (double)(wasteBytes() - allowance) / Math.max(1, stateBytes());
-        final long paced = (long)((changedBytes + otherBytes) * Math.max(0, Math.min(COPIED_PER_WRITTEN_MAX, GAIN * excess)));
+        final double copiedPerWritten = Math.max(0, excess) + GAIN_BEYOND_KNEE * Math.max(0, excess - KNEE);
+        final long paced = roundToFiles((long)((changedBytes + otherBytes) * Math.min(COPIED_PER_WRITTEN_MAX, copiedPerWritten)));
         int dueCount = wasteBytes() >= CHEAP_CHAIN_FACTOR * allowance ? liveBytes.length : compactedCount;
         while (dueCount < liveBytes.length && liveBytes[dueCount] * CHEAP_FILE_FACTOR <= storedBytes[dueCount]) {
             dueCount++;
         }
         final long due = Arrays.stream(liveBytes, 0, dueCount).sum();
         return boundLength(Math.min(copyBytesMax, Math.max(paced, Math.min(due, step))), step);
+    }
+
+    /** Ends at a file's end, unless that file is larger than what this snapshot writes anyway. */
+    private long roundToFiles(final long bytes) {
+        long whole = 0;
+        for (final long live : liveBytes) {
+            if (whole + live > bytes) {
+                return live > changedBytes + otherBytes ? bytes : bytes - whole >= ROUND_UP_SHARE * live ? whole + live : whole;
+            }
+            whole += live;
+        }
+        return whole;
     }
 
     /**

@@ -47,12 +47,12 @@ final class CleaningTraceTest {
 
     @Test
     void shouldBoundTheCostOfUniformOverwritesInLargeSnapshots() {
-        replay("uniform, 4 % of the keys", new DirtyPageTrace(KEYS, 60, KEYS / 25, () -> random.nextInt(KEYS)), 1.55, 5.2, 0.65);
+        replay("uniform, 4 % of the keys", new DirtyPageTrace(KEYS, 60, KEYS / 25, () -> random.nextInt(KEYS)), 1.45, 4.5, 0.65);
     }
 
     @Test
     void shouldBoundTheCostOfUniformOverwritesInSmallSnapshots() {
-        replay("uniform, 0.4 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 250, () -> random.nextInt(KEYS)), 1.5, 5.6, 0.35);
+        replay("uniform, 0.4 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 250, () -> random.nextInt(KEYS)), 1.45, 5.4, 0.35);
     }
 
     @Test
@@ -64,12 +64,12 @@ final class CleaningTraceTest {
     @Test
     void shouldBoundTheCostOfASequentialLoad() {
         final long[] next = {0};
-        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.4, 2.6, 2.4);
+        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.5, 2.3, 2.5);
     }
 
     @Test
     void shouldBoundTheCostOfATrickleIntoALargeState() {
-        replay("trickle, 2 puts a snapshot", new DirtyPageTrace(KEYS, 2_500, 2, () -> random.nextInt(KEYS)), 3.7, 5.2, 0.35);
+        replay("trickle, 2 puts a snapshot", new DirtyPageTrace(KEYS, 2_500, 2, () -> random.nextInt(KEYS)), 3.6, 5.3, 0.35);
     }
 
     private void replay(final String name, final DirtyPageTrace trace, final double writtenMax, final double filesMax, final double logMax) {

@@ -131,7 +131,7 @@ public final class ConfigKeys {
 
     /** Expected replay time at which a snapshot starts, ns. */
     public static final ConfigKey SNAPSHOT_TRIGGER_REPLAY = register(
-        ConfigKey.duration("snapshot.trigger.replay", "6s").between("10ms", "1000000s").zeroIsOff()
+        ConfigKey.duration("snapshot.trigger.replay", "8s").between("10ms", "1000000s").zeroIsOff()
             .doc("Bounds the estimated replay after a crash. Snapshots start early enough to stay below it, and a leader or single node " +
                 "slows writers if they cannot keep up.")
             .cost("Shorter writes changed pages more often and lowers the highest write rate; longer delays the start after a crash."));

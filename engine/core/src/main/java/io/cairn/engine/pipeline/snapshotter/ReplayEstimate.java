@@ -8,15 +8,15 @@ import io.cairn.snapshot.SnapshotManifest;
 
 /**
  * Estimates how long a restart would replay: the time that the entries took to apply, plus what a new process pays on top, which is reading the
- * log and reading each changed page once.
+ * log and reading each changed page once. Half the time of those reads may overlap with applying, which waits for the same pages.
  *
  * <p>Owner: the Snapshotter, except where a method says otherwise.
  */
 final class ReplayEstimate {
     private static final long NS_PER_LOG_BYTE = 2;
     /** A start may find no page in the system's cache. It then reads from the device all pages in file order, or those that it needs. */
-    private static final long NS_PER_WARMED_PAGE = 5_000;
-    private static final long NS_PER_MISSED_PAGE = 20_000;
+    private static final long NS_PER_WARMED_PAGE = 8_000;
+    private static final long NS_PER_MISSED_PAGE = 24_000;
     /** A larger state is not warmed during a short replay, whose own reads would wait behind pages that it does not need. */
     private static final long WARMED_PAGES_MAX = 256 << 10;
     /** A batch is assumed to touch another page for each this many bytes. */
@@ -130,6 +130,6 @@ final class ReplayEstimate {
         final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - mark.livePages));
         final long readNs = Math.min(
             readPages * NS_PER_MISSED_PAGE, mark.livePages * (mark.livePages <= WARMED_PAGES_MAX ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
-        return counts.applyTimeNs.get() - mark.applyTimeNs + logBytes * NS_PER_LOG_BYTE + readNs;
+        return logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - mark.applyTimeNs + readNs / 2);
     }
 }
