@@ -123,14 +123,31 @@ final class FullVolumeTest {
 
     @Test
     @Tag("full")
-    void shouldTakeARangeDeleteAndThenWritesWhenAllMembersAreFull() {
+    void shouldTakeSingleDeletesAndThenWritesWhenMembersAreEquallyFull() {
         rig = new VolumeRig(3, VOLUME_BYTES).launch();
-        for (int round = 0; !IntStream.range(0, 3).allMatch(rig::isFull); round++) {
-            assertTrue(round < 100, rig::describe);
-            final int status = rig.fill();
-            assertTrue(status == ReplyStatus.NO_SPACE || status == ReplyStatus.NOT_LEADER, ReplyStatus.name(status));
-            rig.driveFor(200);
-        }
+        fillCluster();
+        deleteAtRandom();
+        assertWritable();
+    }
+
+    @Test
+    @Tag("full")
+    void shouldRefuseGrowthButTakeDeletesWhenOnlyTheLeaderHasRoom() {
+        rig = new VolumeRig(3, VOLUME_BYTES).launch();
+        final int leader = rig.leader();
+        rig.disks[leader].capacityBytes(16 * VOLUME_BYTES);
+        fill();
+        assertFalse(rig.isFull(leader));
+        deleteAtRandom();
+        assertWritable();
+        assertEquals(leader, rig.leader());
+    }
+
+    @Test
+    @Tag("full")
+    void shouldTakeARangeDeleteAndThenWritesWhenMembersAreEquallyFull() {
+        rig = new VolumeRig(3, VOLUME_BYTES).launch();
+        fillCluster();
         deleteFrom(rig.versions.size() / 8);
         assertWritable();
     }
@@ -152,6 +169,18 @@ final class FullVolumeTest {
     private void fill() {
         assertEquals(ReplyStatus.NO_SPACE, rig.fill(), rig::describe);
         assertTrue(rig.versions.size() > KEYS_PER_VOLUME / 3, rig::describe);
+    }
+
+    /** Until not one more key is accepted, also after the members had time to clean. */
+    private void fillCluster() {
+        for (int round = 0, keys = -1; keys != rig.versions.size(); round++) {
+            assertTrue(round < 100, rig::describe);
+            keys = rig.versions.size();
+            final int status = rig.fill();
+            assertTrue(status == ReplyStatus.NO_SPACE || status == ReplyStatus.NOT_LEADER, ReplyStatus.name(status));
+            keys = status == ReplyStatus.NO_SPACE ? keys : -1;
+            rig.driveFor(200);
+        }
     }
 
     private void restart(final String crash) {
@@ -177,6 +206,8 @@ final class FullVolumeTest {
 
     private void awaitRoom() {
         rig.driveUntil("there is room", () -> IntStream.range(0, rig.members.length).noneMatch(rig::isFull));
+        // The leader hears of it with the next heartbeat's answer.
+        rig.driveFor(rig.members.length > 1 ? 200 : 0);
     }
 
     private void assertWritable() {

@@ -38,6 +38,8 @@ public final class Plan {
     public boolean isFull;
     /** What the log must leave free on its volume. */
     public long reservedBytes;
+    /** What a temporary file may take on the volume of the snapshots. */
+    public long temporaryBytesMax;
     /** The bytes that can be written before the volume is full, after everything that is reserved. */
     public long headroomBytes;
 }

@@ -48,6 +48,7 @@ public final class Planner {
         long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
         long headroom = now.freeBytes - neededBytes - margin;
         plan.cleaningBytesMax = Headroom.cleaningBytesMax(limits, now, headroom);
+        plan.temporaryBytesMax = Math.max(0, headroom + margin / 2);
         final boolean keepsMoreThanItMust = limits.mayDropFallback() && !now.isFallbackDropped;
         final boolean isSettled = !now.isWriting && now.writingBytes == 0 && !keepsMoreThanItMust;
         final long capacityLeft = Headroom.capacityLeftBytes(limits, now, margin);

@@ -28,6 +28,7 @@ final class Follower {
     /** What tells the message that waits for room in the log from others; below zero where none does. */
     private long waitingIndex = RaftState.NONE;
     private long waitingRound;
+    private long acknowledgedIndexMax = Long.MAX_VALUE;
 
     Follower(final RaftState state, final Outbox outbox) {
         this.state = state;
@@ -193,6 +194,20 @@ final class Follower {
 
     void onHeld() {
         acknowledgeNews();
+    }
+
+    /** Acknowledging less than is held is always safe: it looks like a delayed message. */
+    void limitAcknowledgements(final long indexMax) {
+        final boolean isRaised = indexMax > acknowledgedIndexMax;
+        acknowledgedIndexMax = indexMax;
+        if (isRaised && !state.isLeader() && indexMax > toldIndex) {
+            acknowledgeNews();
+        }
+    }
+
+    /** @return the index that the next acknowledgement names. */
+    long indexToTell() {
+        return Math.min(acknowledgedIndex(), acknowledgedIndexMax);
     }
 
     private void advanceCommit() {

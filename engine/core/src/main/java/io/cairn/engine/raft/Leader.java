@@ -23,6 +23,8 @@ final class Leader {
     private long transferUntilNs;
     private Membership requested;
     private long preferAtNs;
+    /** Mask of the members whose last acknowledgement in this term said that their volume is full. */
+    private long fullPeers;
 
     Leader(final RaftState state, final Outbox outbox, final Reads reads) {
         this.state = state;
@@ -36,6 +38,7 @@ final class Leader {
     /** The election is won. Entries of earlier terms commit only through one of this term, so an empty one comes first (§6.4). */
     void begin() {
         noOpDue = true;
+        fullPeers = 0;
         termStartIndex = Long.MAX_VALUE;
         transferee = RaftState.NONE;
         requested = null;
@@ -177,6 +180,7 @@ final class Leader {
             return false;
         }
         peer.isUnfit = message.isUnfit;
+        fullPeers = message.isVolumeFull ? fullPeers | 1L << message.from : fullPeers & ~(1L << message.from);
         peer.acknowledged(message.logIndex);
         if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
             // Whatever it was sent, or by whom: what it lacks is in the log.
@@ -392,6 +396,19 @@ final class Leader {
             heard |= state.nowNs - heardNs[id] < state.settings.electionTimeoutMinNs() ? 1L << id : 0;
         }
         return heard;
+    }
+
+    /** @return true if no quorum can be formed without a member whose volume is full. */
+    boolean needsFullPeer() {
+        if (fullPeers == 0) {
+            return false;
+        }
+        long working = 1L << state.selfId;
+        for (long rest = others(); rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            working |= isHeard(id) && peers[id].state != PeerProgress.SNAPSHOT ? 1L << id : 0;
+        }
+        return (working & fullPeers) != 0 && !Quorum.isWon(state.membership, working & ~fullPeers);
     }
 
     /** Before leaving, the one that holds most is told to stand at once. */

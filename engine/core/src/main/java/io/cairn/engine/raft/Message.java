@@ -10,7 +10,7 @@ package io.cairn.engine.raft;
  *   VOTE             candidate's last entry       voterIncarnation, needsAllVoters, isTransfer
  *   *VOTE_RESPONSE   -, term asked for            isGranted, isUnsure
  *   APPEND           entry before the first       commitIndex, readRound, isRepairingLeader
- *   APPEND_RESPONSE  highest entry held           readRound, isUnfit
+ *   APPEND_RESPONSE  highest entry held           readRound, isUnfit, isVolumeFull
  *   APPEND_REJECTED  hint: entry to try           readRound, refusedIndex
  *   READ             -                            readTicket
  *   READ_RESPONSE    -                            readTicket, commitIndex (the read index)
@@ -100,6 +100,8 @@ public final class Message {
     public boolean isUnsure;
     /** The sender should not be given leadership. */
     public boolean isUnfit;
+    /** The sender has no room for commands that may add to the state. Releases below feature level 3 neither set nor read it. */
+    public boolean isVolumeFull;
     /** The candidate had a majority in its last round, and failed only because not every voter took part. */
     public boolean needsAllVoters;
 
@@ -161,6 +163,7 @@ public final class Message {
         anchorChain = other.anchorChain;
         nonce = other.nonce;
         needsAllVoters = other.needsAllVoters;
+        isVolumeFull = other.isVolumeFull;
         fromWire(other.wireContext(), other.wireFlag());
         return this;
     }

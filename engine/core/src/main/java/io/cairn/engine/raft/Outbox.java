@@ -156,6 +156,7 @@ final class Outbox {
             case Message.APPEND_RESPONSE -> {
                 out.logIndex = acknowledge;
                 out.isUnfit = state.isUnfit();
+                out.isVolumeFull = state.isVolumeFull;
                 out.readRound = heardRound;
             }
             case Message.APPEND_REJECTED -> {

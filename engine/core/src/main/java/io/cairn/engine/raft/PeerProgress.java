@@ -203,6 +203,11 @@ public final class PeerProgress {
         return state == REPLICATE && (caughtUp || match >= commitIndex);
     }
 
+    /** @return true if it holds what the leader had at some time since then, or the term is younger, and it needs no snapshot. */
+    public boolean hasCaughtUpSince(final long sinceNs) {
+        return state != SNAPSHOT && roundStartNs - sinceNs >= 0;
+    }
+
     /** @return true if it is sick, has just recovered or is shutting down. */
     public boolean isUnfit() {
         return isUnfit;

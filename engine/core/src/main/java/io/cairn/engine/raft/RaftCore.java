@@ -119,6 +119,22 @@ public final class RaftCore {
         return sickness.onVolumeFull();
     }
 
+    /**
+     * What a follower tells its leader about its volume.
+     *
+     * @param isFull               it has no room for commands that may add to the state.
+     * @param acknowledgedIndexMax later entries are not acknowledged for now, which slows the leader; {@link Long#MAX_VALUE} for no limit.
+     */
+    public void onVolume(final boolean isFull, final long acknowledgedIndexMax) {
+        state.isVolumeFull = isFull;
+        follower.limitAcknowledgements(acknowledgedIndexMax);
+    }
+
+    /** While it {@link #acceptsCommands}. @return true if no entry can commit without a follower whose volume is full. */
+    public boolean needsFullFollower() {
+        return leader.needsFullPeer();
+    }
+
     /** @return where the owner reports changes of its log. */
     public LogEvents log() {
         return logEvents;
@@ -230,7 +246,7 @@ public final class RaftCore {
      */
     public boolean fill(final int peer, final Message out) {
         out.blank();
-        if (outbox.fill(peer, follower.acknowledgedIndex(), follower.heardRound(), out) || repair.fill(peer, out)) {
+        if (outbox.fill(peer, follower.indexToTell(), follower.heardRound(), out) || repair.fill(peer, out)) {
             return true;
         }
         sendableIndex = state.isLeader() ? leader.fillAppend(peer, out) : -1;

@@ -35,6 +35,7 @@ final class RaftState {
     boolean needsAllVoters;
     /** This member is sick or was so recently; see {@link SickMember}. */
     boolean isRecentlySick;
+    boolean isVolumeFull;
 
     /** The log: its last entry, the first one of the last term, and how much of it this member holds by its durability level. */
     long lastIndex;

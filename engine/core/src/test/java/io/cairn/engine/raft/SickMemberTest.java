@@ -54,6 +54,44 @@ final class SickMemberTest {
     }
 
     @Test
+    void shouldKnowWhenNoQuorumHasRoom() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        cluster.member(1).core.onVolume(true, Long.MAX_VALUE);
+        cluster.run(50);
+        assertFalse(leader.core.needsFullFollower());
+
+        cluster.member(2).core.onVolume(true, Long.MAX_VALUE);
+        cluster.run(50);
+        assertTrue(leader.core.needsFullFollower());
+
+        cluster.member(2).core.onVolume(false, Long.MAX_VALUE);
+        cluster.run(50);
+        assertFalse(leader.core.needsFullFollower());
+
+        cluster.isolate(2);
+        cluster.run(1_000);
+        assertTrue(leader.core.needsFullFollower());
+    }
+
+    @Test
+    void shouldLeadOnButCommitNothingWhileFollowersHoldBackAcknowledgements() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        final long committed = leader.core.commitIndex();
+        cluster.member(1).core.onVolume(false, committed);
+        cluster.member(2).core.onVolume(false, committed);
+        leader.propose(1);
+        cluster.run(1_000);
+        assertEquals(leader, cluster.leader());
+        assertEquals(committed, leader.core.commitIndex());
+
+        cluster.member(2).core.onVolume(false, Long.MAX_VALUE);
+        cluster.exchange();
+        assertEquals(committed + 1, leader.core.commitIndex());
+    }
+
+    @Test
     void shouldLeadOnWhenAllDisksAreSlow() {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);

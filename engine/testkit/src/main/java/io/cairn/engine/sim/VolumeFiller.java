@@ -223,7 +223,7 @@ final class VolumeFiller implements ReplyHandler {
                 rows.onRefused(request.version() + i);
             }
             // A volume that the faults have filled has room again later.
-            final boolean isFilledHere = status == ReplyStatus.NO_SPACE && !member.isFull();
+            final boolean isFilledHere = status == ReplyStatus.NO_SPACE && members.stream().noneMatch(SimulatedMember::isFull);
             refusedSinceNs = isFilledHere ? Math.min(refusedSinceNs, timeline.nowNs()) : Long.MAX_VALUE;
         }
     }

@@ -7,10 +7,12 @@ import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.Position;
 import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.engine.raft.Health;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.snapshot.plan.Reason;
 import io.cairn.wal.WriteAheadLog;
 import org.agrona.concurrent.NanoClock;
 
@@ -26,6 +28,8 @@ public final class MemberHealth {
     private static final int STALL_TIMEOUTS = 4;
     private static final long STALL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long STALL_MAX_NS = TimeUnit.SECONDS.toNanos(3);
+    /** An Applier counts as slowed for so long after a pause. */
+    private static final long SLOWED_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final RaftCore core;
     private final WriteAheadLog log;
@@ -46,6 +50,8 @@ public final class MemberHealth {
     private final Position updatedNs;
     private long readWaits;
     private long readWaitedNs;
+    private long applierStalledNs;
+    private long slowedUntilNs;
     private long refusedAppends;
     private long refusedAtPosition = -1;
     private volatile MemberCondition condition = MemberCondition.NO_LEADER;
@@ -73,6 +79,7 @@ public final class MemberHealth {
         segments = new Stall(stallNs);
         reads = new Stall(stallNs);
         readWaitedNs = member.startNs - stallNs;
+        slowedUntilNs = member.startNs;
         applying = new Lag(2 * stallNs, member.startNs, false);
         following = new Lag(stallNs, member.startNs, true);
         updatedNs = new Position(member.startNs);
@@ -102,12 +109,27 @@ public final class MemberHealth {
         } else {
             now = isBehind || !core.countsInElections() ? MemberCondition.CATCHING_UP : MemberCondition.READY;
         }
+        // A follower that is slowed for space acknowledges only what it has applied, or its log would take the room that it is waiting for.
+        // Once it has applied all that is committed it acknowledges the rest, so commits always go on.
+        final boolean isSlowed = isSlowedForSpace(nowNs) && core.leaderId() != selfId;
+        final boolean isFull = positions.volumeFull.get() != 0;
+        core.onVolume(isFull, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
         // A member with a full volume stays ready, because it serves reads and deletes.
-        core.onHealth(isStalled ? Health.STALLED : isSlow || now.isDiskFault() || positions.volumeFull.get() != 0 ? Health.DEGRADED : Health.GOOD);
+        core.onHealth(isStalled ? Health.STALLED : isSlow || now.isDiskFault() || isFull || isSlowed ? Health.DEGRADED : Health.GOOD);
         if (now != condition) {
             condition = now;
         }
         updatedNs.set(nowNs);
+    }
+
+    private boolean isSlowedForSpace(final long nowNs) {
+        final WriteLimit limit = positions.writeLimit;
+        final long stalledNs = limit.stalledNs;
+        if (stalledNs != applierStalledNs && limit.stallReason == Reason.SPACE) {
+            slowedUntilNs = nowNs + SLOWED_NS;
+        }
+        applierStalledNs = stalledNs;
+        return nowNs - slowedUntilNs < 0;
     }
 
     private boolean isLogStalled(final long nowNs) {

@@ -81,7 +81,7 @@ public final class MessageCodec {
             .messageType((short)message.type)
             .from((short)message.from)
             .to((short)message.to)
-            .flags((short)((message.wireFlag() ? 1 : 0) | (message.needsAllVoters ? 2 : 0)))
+            .flags((short)((message.wireFlag() ? 1 : 0) | (message.needsAllVoters ? 2 : 0) | (message.isVolumeFull ? 4 : 0)))
             .checksum(0);
         final int lengthOffset = PREFIX_LENGTH - RaftMessageEncoder.recordsHeaderLength();
         prefix.putInt(lengthOffset, records.length(), LITTLE_ENDIAN);
@@ -123,6 +123,7 @@ public final class MessageCodec {
         takeOver(message, secondIndex, context);
         message.fromWire(context, (decoder.flags() & 1) != 0);
         message.needsAllVoters = (decoder.flags() & 2) != 0;
+        message.isVolumeFull = (decoder.flags() & 4) != 0;
         final int recordsLength = offset + length - recordsOffset;
         final int count = decoder.recordCount();
         if (count == 0 && recordsLength == 0) {

@@ -46,6 +46,7 @@ public final class SyncerRequests {
     private final Position releasedBelow = new Position(0);
     private final Position relieveBelow = new Position(0);
     private final Position followersNeedFrom = new Position(Long.MAX_VALUE);
+    private final Position closeFollowersNeedFrom = new Position(Long.MAX_VALUE);
     private final Wakeup wakeup;
     private final RequestSlot<?, ?>[] slots;
     private byte[] founding;
@@ -164,6 +165,16 @@ public final class SyncerRequests {
     /** Any thread. */
     public long followersNeedFrom() {
         return followersNeedFrom.get();
+    }
+
+    /** Sequencer: as {@link #followersNeedFrom(long)}, of the followers that are at most some seconds behind. */
+    public void closeFollowersNeedFrom(final long index) {
+        closeFollowersNeedFrom.set(index);
+    }
+
+    /** Any thread. */
+    public long closeFollowersNeedFrom() {
+        return closeFollowersNeedFrom.get();
     }
 
     /** Syncer: the request for this index is done. */

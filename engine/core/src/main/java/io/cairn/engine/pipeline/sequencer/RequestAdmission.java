@@ -269,6 +269,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             tail.publish();
             return reject(clientId, correlationId, core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE);
         }
+        if (reservedPages > 0 && type == RecordDescriptor.COMMAND && core.needsFullFollower()) {
+            return reject(clientId, correlationId, ReplyStatus.NO_SPACE);
+        }
         if (!hasPendingRoom()) {
             return false;
         }

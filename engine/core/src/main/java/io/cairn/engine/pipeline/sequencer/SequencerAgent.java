@@ -30,6 +30,7 @@ import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
+import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.raft.Role;
 import io.cairn.fsm.jit.Outlined;
@@ -60,6 +61,8 @@ public final class SequencerAgent implements Agent {
     private static final int LONG_BATCH_ENTRIES = 16;
     private static final long LOOK_NS = 500_000;
     private static final int STANDING_MASK = 15;
+    /** A leader that is short of space keeps no log for a follower that is further behind than this. */
+    private static final long FOLLOWER_LAG_MAX_NS = TimeUnit.SECONDS.toNanos(10);
     private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
     private static final Outlined<SequencerAgent> READ_INGRESS = (sequencer, limit) -> sequencer.ingress.controlledRead(sequencer.requests, limit);
     private static final Outlined<SequencerAgent> LOOK = (sequencer, unused) -> sequencer.look();
@@ -300,7 +303,7 @@ public final class SequencerAgent implements Agent {
         if (replicator != null) {
             transferMailbox.exchange(core, selfId);
             health.onTime(lastLookNs);
-            syncerRequests.followersNeedFrom(followersNeedFrom());
+            publishFollowerNeeds();
         }
         // Not while the Syncer may be truncating the log.
         if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
@@ -331,12 +334,16 @@ public final class SequencerAgent implements Agent {
         return work + rules.appendDue(lastLookNs) + (divergence == null ? 0 : divergence.onTime(lastLookNs));
     }
 
-    private long followersNeedFrom() {
+    private void publishFollowerNeeds() {
         long index = Long.MAX_VALUE;
+        long closeIndex = Long.MAX_VALUE;
         for (long rest = core.role() == Role.LEADER ? core.membership().members() & ~(1L << selfId) : 0; rest != 0; rest &= rest - 1) {
-            index = Math.min(index, core.peer(Long.numberOfTrailingZeros(rest)).match() + 1);
+            final PeerProgress peer = core.peer(Long.numberOfTrailingZeros(rest));
+            index = Math.min(index, peer.match() + 1);
+            closeIndex = peer.hasCaughtUpSince(lastLookNs - FOLLOWER_LAG_MAX_NS) ? Math.min(closeIndex, peer.match() + 1) : closeIndex;
         }
-        return index;
+        syncerRequests.followersNeedFrom(index);
+        syncerRequests.closeFollowersNeedFrom(closeIndex);
     }
 
     private void publishPeers() {

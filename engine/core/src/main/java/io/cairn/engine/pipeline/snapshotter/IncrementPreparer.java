@@ -58,6 +58,7 @@ final class IncrementPreparer {
     private long askedNs;
     private long heardNs;
     private boolean asked;
+    private long fileBytesMax = Long.MAX_VALUE;
     private IncrementWriter writer;
     private TransferSource ready;
 
@@ -108,6 +109,11 @@ final class IncrementPreparer {
         heardNs = nowNs;
         step = Step.ASKING;
         return 1;
+    }
+
+    /** Instead of a longer increment the whole snapshot is sent, which takes no room here. */
+    void limitFile(final long bytesMax) {
+        fileBytesMax = bytesMax;
     }
 
     boolean isIdle() {
@@ -192,7 +198,7 @@ final class IncrementPreparer {
         request.walChain = handover.chain();
         request.configuration = handover.configuration();
         request.machineName = storage.machineName();
-        request.lengthMax = store.newest().map(store::chainBytes).orElse(Long.MAX_VALUE);
+        request.lengthMax = Math.min(fileBytesMax, store.newest().map(store::chainBytes).orElse(Long.MAX_VALUE));
         final boolean isPaged = handover.machineSnapshot().inTables();
         handover.machineSnapshot().close();
         handover.done();

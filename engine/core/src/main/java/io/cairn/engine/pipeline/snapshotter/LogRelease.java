@@ -23,6 +23,7 @@ final class LogRelease {
     private long coveredIndex;
     private long newestIndex;
     private long releasableIndex;
+    private long keptIndex = Long.MAX_VALUE;
 
     /** @param neededFrom first entry that a member needs after the snapshot that it is being sent. */
     LogRelease(
@@ -55,6 +56,11 @@ final class LogRelease {
         log.allocator().shrink(false);
     }
 
+    /** The entries from this one on stay until it is called again. */
+    void keepFrom(final long index) {
+        keptIndex = index;
+    }
+
     /** Cheap where nothing has changed. Not while a received snapshot is ahead of the log. */
     void request() {
         request(store.newestIndex());
@@ -73,7 +79,7 @@ final class LogRelease {
         }
         final long wantedIndex = Math.max(releasableIndex, indexWithoutTrailing());
         if (wantedIndex > syncer.releaseBelow()) {
-            final long index = Math.min(wantedIndex, neededFrom.getAsLong());
+            final long index = Math.min(Math.min(wantedIndex, keptIndex), neededFrom.getAsLong());
             if (index > syncer.releaseBelow()) {
                 syncer.requestRelease(index);
             }

@@ -320,6 +320,9 @@ public final class SnapshotterAgent implements Agent {
         plan = schedule.plan(nowNs, cache.snapshotIndex(), writer);
         log.allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isReleasing());
         log.allocator().spareMemory(store.exceedsMemory());
+        if (transfers != null) {
+            transfers.limitIncrements(plan.temporaryBytesMax);
+        }
         if (plan.isUnthrottled) {
             pause.cancel();
             storage.snapshotRemoval().hurry();

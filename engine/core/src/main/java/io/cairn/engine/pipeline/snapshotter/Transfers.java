@@ -349,6 +349,10 @@ final class Transfers implements TransferOutlet {
         }
     }
 
+    void limitIncrements(final long bytesMax) {
+        increments.limitFile(bytesMax);
+    }
+
     SnapshotReceiver receiver() {
         return receiver;
     }

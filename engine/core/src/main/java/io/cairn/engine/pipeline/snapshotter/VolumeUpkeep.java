@@ -54,6 +54,8 @@ final class VolumeUpkeep {
     private long sampledIndex;
     private long releasedNs;
     private long verifyNs;
+    /** The first entry that is kept for followers although the volume is short. */
+    private long keptIndex = Long.MAX_VALUE;
     private boolean isFallbackDropped;
 
     /** @param logNeededFrom first entry that a member needs after the snapshot that it is being sent. */
@@ -96,7 +98,11 @@ final class VolumeUpkeep {
         now.isLogFull = log.allocator().isOutOfSpace();
         now.isFallbackDropped = isFallbackDropped;
         now.isFull = last.isFull;
-        now.isFreeing = nowNs - releasedNs < (release.isDone() && !storage.snapshotRemoval().isFreeing() ? FREEING_NS : FREEING_MAX_NS);
+        // A follower is likely to be as short of space as its leader, with no room for a snapshot. So writers wait until it has the log.
+        keptIndex = last.isShortOfSpace && !now.isLogFull ? syncer.closeFollowersNeedFrom() : Long.MAX_VALUE;
+        release.keepFrom(keptIndex);
+        now.isFreeing = nowNs - releasedNs < (release.isDone() && !storage.snapshotRemoval().isFreeing() ? FREEING_NS : FREEING_MAX_NS) ||
+            isWaitingForFollowers();
         final long index = positions.appended.get();
         final boolean isActive = index != sampledIndex || now.isWriting || upkeep.isRewriting() || now.isFreeing || now.isLogFull;
         final long intervalNs = isTight && isActive ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS;
@@ -107,6 +113,10 @@ final class VolumeUpkeep {
             sample(now);
         }
         now.cleaningRoomBytes = isTight(now) ? upkeep.cleaningRoomBytes() : now.liveStoredBytes;
+    }
+
+    private boolean isWaitingForFollowers() {
+        return keptIndex != Long.MAX_VALUE && log.sizeBytesBefore(keptIndex) < log.sizeBytesBefore(store.releasableIndex());
     }
 
     /** Whether rough and old figures could make the planner act. */
@@ -145,7 +155,7 @@ final class VolumeUpkeep {
     void releaseTrailingLog(final long nowNs) {
         // A member that is catching up can be sent another snapshot, but a full volume has no other remedy.
         final boolean isExhausted = positions.headroomBytes.get() <= 0;
-        final long index = isExhausted ? store.releasableIndex() : Math.min(store.releasableIndex(), logNeededFrom.getAsLong());
+        final long index = Math.min(Math.min(store.releasableIndex(), keptIndex), isExhausted ? Long.MAX_VALUE : logNeededFrom.getAsLong());
         if (index > syncer.releaseBelow()) {
             syncer.requestRelease(index);
             releasedNs = nowNs;
