@@ -14,7 +14,6 @@ final class FullVolumeChecker {
     private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
     private static final long CRASH_MEAN_NS = 200 * Timeline.MS;
     private static final long OPERATOR_NS = 2_000 * Timeline.MS;
-    private static final int BACKLOG_ENTRIES = 200;
     private static final int CRASHES_MAX = 3;
 
     private final SimulatedCluster cluster;
@@ -64,21 +63,22 @@ final class FullVolumeChecker {
     }
 
     /**
-     * After healing, an operator adds space where no way out is promised: the fallback may not be given up, or a member has fallen so far behind that
-     * it needs room for a snapshot from the leader, or for a long log that it has not applied.
+     * After healing, an operator adds space where no way out is promised: the members of a cluster may not give up their fallbacks, or a member has
+     * fallen so far behind that it needs room for a snapshot from the leader.
      */
     void addSpaceIfDue() {
         if (timeline.nowNs() < operatorAtNs) {
             return;
         }
         operatorAtNs = timeline.nowNs() + OPERATOR_NS;
-        final boolean isHeldByFallback = filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
+        final boolean isHeldByFallback =
+            members.size() > 1 && filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
         final long firstIndex = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().firstIndex()).max().orElse(0);
         final long[] applied = members.stream().mapToLong(member -> member.isUp() ? member.engine().appliedIndex() : Long.MAX_VALUE).toArray();
         for (int id = 0; id < seenApplied.length; id++) {
             final StorageEngine engine = members.get(id).engine();
-            final boolean isBehind = engine != null && !engine.isLeader() && (engine.committedIndex() - applied[id] > BACKLOG_ENTRIES ||
-                applied[id] == seenApplied[id] && applied[id] > 0 && applied[id] < firstIndex - 1);
+            final boolean isBehind = engine != null && !engine.isLeader() &&
+                applied[id] == seenApplied[id] && applied[id] > 0 && applied[id] < firstIndex - 1;
             if (isHeldByFallback || isBehind) {
                 members.get(id).enlargeVolume();
             }

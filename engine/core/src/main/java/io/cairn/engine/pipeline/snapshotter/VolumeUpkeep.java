@@ -136,6 +136,10 @@ final class VolumeUpkeep {
         now.logUsedBytes = log.diskBytes();
         // In whole segments. A follower logs what it is sent, however far its Applier lags.
         now.unappliedBytes = Math.max(0, log.sizeBytesBefore(log.lastIndex()) - log.sizeBytesBefore(positions.applied.get() + 1));
+        if (now.isFollowing && positions.applied.get() < positions.committed.get()) {
+            // Otherwise a slowed follower would take a snapshot after each entry of its last segment, and use up its room with them.
+            now.unappliedBytes = Math.max(1, now.unappliedBytes);
+        }
         now.usedBytes = store.allBytes() + now.writingBytes + (isLogApart ? 0 : now.logUsedBytes);
     }
 
