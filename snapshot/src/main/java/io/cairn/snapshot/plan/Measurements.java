@@ -23,9 +23,8 @@ public final class Measurements {
     public long wasteBytes;
     /** Without a fallback: files outside the newest chain, which are about to be removed. */
     public long cleanedBytes;
-    /** How long the last snapshot took, and for how much of that it worked instead of waiting for its rate. */
+    /** How long the last snapshot took. */
     public long durationNs;
-    public long busyNs;
 
     public boolean isDemanded;
     /** Whether the last snapshot has failed, and whether its backoff still runs. */

@@ -12,11 +12,8 @@ public final class Planner {
     /** Beyond a limit, writers get the range in which they were slowed once more in this time, or in sixteen horizons if that is longer. */
     private static final long REPLAY_FLOOR_NS = 4_000_000_000L;
     private static final long SPACE_FLOOR_NS = 600_000_000_000L;
-    /** A snapshot begins within these shares of the replay bound, so early that it can end before writers are slowed. */
-    private static final double REPLAY_DUE_MIN = 0.35;
-    private static final double REPLAY_DUE_MAX = 0.7;
-    /** How much longer than the last snapshot has worked the next one may take. */
-    private static final double BUSY_MARGIN = 1.5;
+    /** A snapshot begins at this share of the replay bound. An earlier one would spare writers some waiting, and write much more. */
+    private static final double REPLAY_DUE = 0.65;
     /** Writers are slowed between these shares of the replay bound. The rest is for the least pace that they always get. */
     private static final double REPLAY_SLOW = 0.85;
     private static final double REPLAY_STOP = 0.95;
@@ -134,7 +131,7 @@ public final class Planner {
             return Reason.IDLE;
         }
         // A snapshot during the replay of a start would compete with it for the disk, and be outdated at its end.
-        if (isWorthIt && !now.isStarting && limits.replayNs() > 0 && now.replayNs >= replayDueShare(now) * limits.replayNs()) {
+        if (isWorthIt && !now.isStarting && limits.replayNs() > 0 && now.replayNs >= REPLAY_DUE * limits.replayNs()) {
             return Reason.REPLAY;
         }
         // A member whose snapshots fail does not lead, so it tries again even if no trigger fires.
@@ -152,11 +149,6 @@ public final class Planner {
             return Reason.RATIO;
         }
         return limits.intervalNs() > 0 && now.ageNs >= limits.intervalNs() ? Reason.TIME : Reason.NONE;
-    }
-
-    private static double replayDueShare(final Measurements now) {
-        final double growthWhileWriting = 1 + BUSY_MARGIN * now.busyNs / Math.max(1, now.ageNs + now.durationNs);
-        return Math.max(REPLAY_DUE_MIN, Math.min(REPLAY_DUE_MAX, REPLAY_SLOW / growthWhileWriting));
     }
 
     private static Reason compactionReason(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {

@@ -21,7 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * A chain whose older elements are only parts is received, into an empty directory and beside an older chain. After a crash or a failure at any
- * operation, the receiver has its old state or the new one and reports no damage, and the next attempt finishes the work.
+ * operation, the receiver has its old state or a newer one and reports no damage, and the next attempt finishes the work.
  */
 final class ChainInstallTest {
     private final SnapshotRun sender = new SnapshotRun("install", 21, 2, 3, 3, 300).quietly().take(true);
@@ -89,7 +89,8 @@ final class ChainInstallTest {
 
     private void checkAndFinish(final SimulatedStorageIo disk, final String where) {
         final long index = check(disk, where);
-        assertTrue(index == oldIndex || index == sender.store().newestIndex(), where);
+        // Beside an older chain, an element that continues it is restorable too.
+        assertTrue(index == sender.store().newestIndex() || (oldIndex == 0 ? index == 0 : index >= oldIndex), where);
         copy(disk);
         assertEquals(sender.store().newestIndex(), check(disk, where + ", and another attempt"));
         assertEquals(0, disk.openHandles(), where);

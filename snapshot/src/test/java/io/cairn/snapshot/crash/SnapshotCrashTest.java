@@ -45,13 +45,14 @@ final class SnapshotCrashTest {
     @Test
     @Tag("full")
     void shouldRestoreWhatWasPublishedWhenPowerFailsAmidCleaning() {
-        final SnapshotRun run = new SnapshotRun("cleaning", 32, 2, 3, 3, 200).take(false);
-        for (int i = 0; i < 20 && run.reached().size() < 3; i++) {
-            run.change(3).take(true).work();
+        final SnapshotRun run = new SnapshotRun("cleaning", 19, 2, 3, 3, 200).take(false);
+        for (int i = 0; i < 8; i++) {
+            run.change(5).take(true).work();
         }
-        assertEquals(Set.of(Step.PARTIAL_CLEANING, Step.PART, Step.ABSORPTION), run.reached());
+        run.crash(true).compact(0).change(1).take(true).work();
+        assertEquals(Set.of(Step.values()), run.reached());
         assertNotEquals(0, run.store().releasableIndex());
-        run.crash(true).change(10).take(true).work().close();
+        run.close();
     }
 
     @Test

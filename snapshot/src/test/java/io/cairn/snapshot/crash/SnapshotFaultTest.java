@@ -75,13 +75,13 @@ final class SnapshotFaultTest {
     }
 
     private static SnapshotRun start() {
-        return new SnapshotRun("fault", 32, 2, 3, 3, 200).quietly();
+        return new SnapshotRun("fault", 19, 2, 3, 3, 200).quietly();
     }
 
     private static void script(final SnapshotRun run) {
         run.takeOrFail(false);
         for (int i = 0; i < 8; i++) {
-            run.change(3).takeOrFail(true);
+            run.change(5).takeOrFail(true);
         }
         run.compact(0).change(1).takeOrFail(true);
     }

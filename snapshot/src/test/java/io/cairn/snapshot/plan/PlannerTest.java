@@ -80,7 +80,6 @@ final class PlannerTest {
             row("replay of next to nothing", Reason.NONE, longReplay),
             row("replay during the start", Reason.NONE, someLog.andThen(longReplay).andThen(m -> m.isStarting = true)),
             row("half the replay bound", Reason.NONE, someLog.andThen(m -> m.replayNs = 2 * SECOND)),
-            row("the same with slow snapshots", Reason.REPLAY, someLog.andThen(m -> m.replayNs = 2 * SECOND).andThen(m -> m.busyNs = SECOND)),
             row("idle", Reason.IDLE, idle.andThen(someLog)),
             row("idle after a few entries", Reason.NONE, idle),
             row("idle after a range delete", Reason.IDLE, idle.andThen(m -> m.shrunkBytes = 150 * MIB)));

@@ -116,7 +116,6 @@ public final class SnapshotterAgent implements Agent {
     private boolean hasTransferred;
     private Plan plan = new Plan();
     private long begunNs;
-    private long busyNs;
     private int formatVersionMax;
     private long nextTidyNs;
     /** Entries between state and log are missing here. */
@@ -404,7 +403,6 @@ public final class SnapshotterAgent implements Agent {
         history.begun();
         cache.onSnapshotBegun();
         begunNs = nowNs;
-        busyNs = 0;
         // The state records a level only once it is committed, and the snapshot is of this state or a later one.
         formatVersionMax = FeatureLevel.snapshotFormat(positions.stateFeatureLevel.get());
         statistics.onSnapshotBegun(plan.reason);
@@ -489,7 +487,6 @@ public final class SnapshotterAgent implements Agent {
     private int write(final long nowNs) {
         final long damagedBefore = store.damage().damagedCount();
         final int work = store.doWork(nowNs) + writer.doWork(nowNs);
-        busyNs += work > 0 ? nanoClock.nanoTime() - nowNs : 0;
         if (writer.isDone()) {
             final SnapshotWriter done = writer;
             if (done.state() == SnapshotWriter.State.PUBLISHED) {
@@ -510,7 +507,6 @@ public final class SnapshotterAgent implements Agent {
         history.published(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
         statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
         schedule.replay.onPublished();
-        schedule.now.busyNs = busyNs;
         cache.onPublished(nowNs - begunNs);
         final boolean isCurrent = handover.isCurrent();
         finish();
