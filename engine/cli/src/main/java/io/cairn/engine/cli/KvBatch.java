@@ -207,7 +207,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     private boolean send(final BatchLine line) {
         if (fatalStatus != 0 && (line.writes() || fatalStatus == ReplyStatus.CLOSED)) {
             if (!line.takesSerialOnly()) {
-                line.error(ReplyStatus.name(fatalStatus), fatalStatus == ReplyStatus.CLOSED ? node.reasonOfEnd() : ReplyStatus.explain(fatalStatus));
+                line.error(ReplyStatus.name(fatalStatus), explainFatalStatus());
             } else {
                 line.answered();
             }
@@ -225,6 +225,15 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         }
         refused(line, (int)correlationId);
         return line.state() == BatchLine.State.ANSWERED;
+    }
+
+    private String explainFatalStatus() {
+        return switch (fatalStatus) {
+            case ReplyStatus.CLOSED -> node.reasonOfEnd();
+            // A delete would pass, but it may depend on the write that was refused.
+            case ReplyStatus.NO_SPACE -> "the disk is full, and an earlier line was refused; free space, or send deletes in a new batch";
+            default -> ReplyStatus.explain(fatalStatus);
+        };
     }
 
     private long offer(final BatchLine line) {

@@ -50,13 +50,12 @@ class ForeignFileSystemTest {
     }
 
     @Test
-    void shouldGoOnWritingToTheLogWhereBtrfsIsFullOfOtherFiles() throws IOException, InterruptedException {
+    void shouldRefusePutsAndLogDeletesWhereBtrfsIsFullOfOtherFiles() throws IOException, InterruptedException {
         mount("truncate -s 256m image && mkfs.btrfs -q image && mount -o loop image mounted");
-        final String out = shell("cairn kv put a b --data-dir mounted/data --profile small && cat /dev/zero >mounted/others 2>/dev/null; sync; " +
-            "for i in $(seq 2000); do printf 'key-%d\\t%0200d\\n' $i $i; done >lines; " +
-            "cairn kv load lines --data-dir mounted/data --profile small | tail -n 1; " +
-            "cairn kv get key-2000 --data-dir mounted/data --profile small | wc -c");
-        assertTrue(out.endsWith("acked 2000\n201\n"), out);
+        final String out = shell("kv() { cairn kv \"$@\" --data-dir mounted/data --profile small; }; " +
+            "printf 'key-%d\\tvalue\\n' $(seq 100) >lines; kv load lines | tail -n 1; cat /dev/zero >mounted/others 2>/dev/null; sync; " +
+            "printf 'put\\ta\\tb\\ndel\\tkey-100\\n' | kv batch; printf 'del\\tkey-%d\\n' $(seq 99) | kv batch | grep -c OK; kv scan");
+        assertTrue(out.matches("(?s)acked 100\\n.*ERR\\tNO_SPACE.*ERR\\tNO_SPACE[^\\n]*an earlier line.*\\n99\\nkey-100\\tvalue\\n"), out);
         assertNull(FileSystemAdvice.of(dir.resolve("mounted").resolve("data"), "btrfs"));
     }
 
