@@ -40,6 +40,12 @@ public final class Baseline {
         return missing;
     }
 
+    /** Whether the benchmark's classes share a jar or directory with the engine's, which would then hide those of any other build. */
+    public static boolean isHidden() {
+        return Stream.of(StoreWorker.class, DataDirectory.class)
+            .anyMatch(type -> CLASSES.stream().anyMatch(name -> contains(new File(location(type)), name)));
+    }
+
     private static boolean contains(final File entry, final String name) {
         if (entry.isDirectory()) {
             return Files.exists(entry.toPath().resolve(name));

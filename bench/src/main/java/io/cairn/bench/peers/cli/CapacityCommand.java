@@ -179,6 +179,7 @@ final class CapacityCommand implements Callable<Integer> {
         values.forEach(kind -> require(VALUES.contains(kind), "--values " + kind + ": there are " + String.join(", ", VALUES)));
         require(baseline != null || !products.contains(CapacityRun.BASELINE), "--only baseline: give its class path with --baseline");
         if (baseline != null) {
+            require(!Baseline.isHidden(), "--baseline cannot work from one jar that also holds the engine: run bench/bin/cairn-bench of a build");
             Baseline.missingClasses(baseline).forEach(name -> require(false, "--baseline has no " + name + ": give the whole class path of a build"));
         }
         require(!rows.contains("large") || columns().stream().anyMatch(CapacityRun::isCairn), "--rows large measures only Cairn: add it to --only");
