@@ -77,10 +77,14 @@ final class ChainInstallTest {
         sender.change(4).take(true);
         oldIndex = hasOlderChain ? copy(receiver).manifest().index() : 0;
         List<SnapshotManifest> chain = List.of();
-        for (int i = 0; i < 50 && (chain.size() < 3 || !chain.get(0).isIncremental()); i++) {
+        for (int i = 0; i < 50 && !isOnlyRestorableWhole(chain); i++) {
             chain = SnapshotRun.newestChain(sender.change(4).take(true).work().store());
         }
-        assertTrue(chain.get(0).isIncremental());
+        assertTrue(isOnlyRestorableWhole(chain));
+    }
+
+    private boolean isOnlyRestorableWhole(final List<SnapshotManifest> chain) {
+        return chain.size() >= 3 && chain.get(0).isIncremental() && chain.get(0).index() > oldIndex + SnapshotRun.INDEX_STEP;
     }
 
     private SnapshotCopy.Result copy(final SimulatedStorageIo target) {

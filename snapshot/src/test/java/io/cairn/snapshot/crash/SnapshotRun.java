@@ -36,6 +36,7 @@ final class SnapshotRun {
     static final Path DIR = Path.of("/node/snapshots");
     static final AtomicLong STATES = new AtomicLong();
     static final int SEEDS = Integer.getInteger("cairn.crash.seeds", 2);
+    static final int INDEX_STEP = 10;
     private static final long STEP_NS = 1_000_000;
     private static final int KEYS = 120;
     private static final int STEPS_MAX = 10_000;
@@ -170,7 +171,7 @@ final class SnapshotRun {
     private SnapshotWriter write(final boolean incremental) {
         final List<SnapshotManifest> before = newestChain(store);
         final long copiedBytes = store.upkeep().copiedBytes();
-        final SnapshotWriter writer = begin(store, state, promise, index += 10, incremental);
+        final SnapshotWriter writer = begin(store, state, promise, index += INDEX_STEP, incremental);
         for (int i = 0; i < STEPS_MAX && !writer.isDone(); i++) {
             writer.doWork(nowNs += STEP_NS);
         }
@@ -213,7 +214,7 @@ final class SnapshotRun {
     }
 
     SnapshotRun cancel(final int steps) {
-        final SnapshotWriter writer = begin(store, state, promise, index += 10, true);
+        final SnapshotWriter writer = begin(store, state, promise, index += INDEX_STEP, true);
         for (int i = 0; i < steps && !writer.isDone(); i++) {
             writer.doWork(nowNs += STEP_NS);
         }

@@ -197,13 +197,15 @@ class ProcessErrorsTest {
     @Test
     void shouldStopWithAnErrorWhenTheDiskIsFullAndGoOnOnceThereIsRoom() throws IOException, InterruptedException {
         lines(100_000);
-        final Run run = mounted("size=3m", "cairn kv put a b --data-dir mounted/large 2>large; rm -r mounted/large; " +
+        final Run run = mounted("size=512k", "cairn kv put a b --data-dir mounted/large 2>large; rm -r mounted/large; " +
+            "mount -o remount,size=3m mounted; cairn kv put a b --data-dir mounted/large 2>refused; rm -r mounted/large; " +
             "mount -o remount,size=21m mounted; " +
             "cairn kv load lines --data-dir mounted/data --profile small >acked 2>load; echo $?; " +
             "cairn kv get key-0 --data-dir mounted/data --profile small 2>full; echo $?; cairn wal verify mounted/data >whole; " +
             "mount -o remount,size=128m mounted; cairn kv load lines --data-dir mounted/data --profile small | tail -n 1; " +
             "cairn kv get key-99999 --data-dir mounted/data --profile small | wc -c");
         assertLine("large", "cairn: [^\\n]+: the disk has no room for a segment of \\d+ bytes; free some space, or choose [^\\n]+\\n");
+        assertLine("refused", "cairn: NO_SPACE: the disk is full; delete data or free space[^\\n]+\\n");
         assertLine("load", "cairn: lines: line \\d+: the disk is full; delete data or free space[^\\n]+\\n");
         assertEquals("", read("full"), "what is there can be read");
         assertTrue(read("whole").endsWith(": whole\n"), read("whole"));
