@@ -109,7 +109,8 @@ public final class Comparison {
         if (SnapshotPause.isIn(cairn)) {
             return List.of("max", "p99.9");
         }
-        if (cairn.more().containsKey(THREADS) || cairn.more().get("inFlight") instanceof final Number window && window.intValue() > 1) {
+        if (cairn.rate() == null && cairn.more().containsKey(THREADS)
+            || cairn.more().get("inFlight") instanceof final Number window && window.intValue() > 1) {
             return List.of(Summary.RATE, "p99");
         }
         return cairn.count() == 1 ? List.of("p50") : List.of("p50", "p99");
@@ -161,8 +162,14 @@ public final class Comparison {
     /** Fields that count something are figures as well. */
     private static Map<String, Object> more(final List<Result> results) {
         final Map<String, Object> more = new LinkedHashMap<>(results.get(0).more());
-        more.replaceAll((name, value) -> value instanceof Long ? (Object) Math.round(Spread.of(
-            results.stream().mapToDouble(result -> ((Number) result.more().getOrDefault(name, value)).doubleValue())).median()) : value);
+        more.replaceAll((name, value) -> {
+            if (!(value instanceof Long || value instanceof Double)) {
+                return value;
+            }
+            final double median = Spread.of(
+                results.stream().mapToDouble(result -> ((Number) result.more().getOrDefault(name, value)).doubleValue())).median();
+            return value instanceof Long ? (Object) Math.round(median) : (Object) median;
+        });
         return more;
     }
 

@@ -31,4 +31,9 @@ public record PeersPlan(
     long operationsMax,
     long snapshotBytes,
     long seed) {
+
+    /** A plan for peers that take their sizes, rates and durations from a workload file. */
+    public static PeersPlan of(final int keys, final int runs, final long seed) {
+        return new PeersPlan(keys, 0, 0, 0, 0, 0, 0, 0, runs, 0, 0, 0, 0, 0, seed);
+    }
 }

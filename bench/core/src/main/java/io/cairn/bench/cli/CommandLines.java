@@ -77,6 +77,11 @@ public final class CommandLines {
     static final class MissingCapacity extends MissingPeers {
     }
 
+    /** The same for {@code run}. */
+    @Command(name = "run", description = "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.")
+    static final class MissingRun extends MissingPeers {
+    }
+
     /** Version from the jar's manifest. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
@@ -109,6 +114,7 @@ public final class CommandLines {
             return EXIT_FAILURE;
         };
         final CommandLine commandLine = new CommandLine(new Root())
+            .addSubcommand(peersCommand("RunCommand", MissingRun.class))
             .addSubcommand(peersCommand("PeersCommand", MissingPeers.class))
             .addSubcommand(peersCommand("CapacityCommand", MissingCapacity.class));
         for (final CommandLine subcommand : commandLine.getSubcommands().values()) {

@@ -6,14 +6,19 @@ import io.cairn.bench.tune.Question;
 import io.cairn.bench.tune.Questions;
 import io.cairn.bench.tune.TunePlan;
 import io.cairn.bench.tune.TuneRun;
+import io.cairn.bench.tune.WorkloadTurns;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadFile;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 import java.io.IOException;
@@ -31,8 +36,9 @@ import java.util.concurrent.TimeUnit;
     name = "tune",
     description = {
         "Tries the settings that matter on this machine and disk, and writes a configuration file with the evidence beside each line: puts at a "
-            + "fixed rate on an embedded engine, timed from when each was due, the values of a setting in turns.",
-        "A setting is changed only if the gain exceeds the variation between runs of the same value. Takes a few minutes."
+            + "fixed rate, or the calls of a workload file, on an embedded engine, timed from when each was due, the values of a setting in turns.",
+        "A setting is changed only if the gain exceeds the variation between runs of the same value. Takes a few minutes; with a "
+            + "workload, its duration for each turn of each value."
     })
 final class TuneCommand implements Callable<Integer> {
     private static final long COMPILE_NS = TimeUnit.SECONDS.toNanos(5);
@@ -43,6 +49,13 @@ final class TuneCommand implements Callable<Integer> {
 
     @Spec
     private CommandSpec spec;
+
+    @Parameters(arity = "0..1", paramLabel = "WORKLOAD",
+        description = "A workload file or built-in workload with a rate, as for 'run'. Its settings replace the defaults of the options below.")
+    private String workloadName;
+
+    @Option(names = "--threads", paramLabel = "N", converter = Converters.Count.class, description = "Calling threads of the workload.")
+    private Long threads;
 
     @Option(names = "--out", paramLabel = "FILE", defaultValue = "tuned.properties",
         description = "The configuration file to write (default: ${DEFAULT-VALUE}).")
@@ -70,7 +83,7 @@ final class TuneCommand implements Callable<Integer> {
     private List<String> only;
 
     @Option(names = "--rate", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,
-        description = "Puts per second; use the rate that you expect in production (default: ${DEFAULT-VALUE}).")
+        description = "Calls per second; use the rate that you expect in production (default: ${DEFAULT-VALUE}).")
     private long rate;
 
     @Option(names = "--runs", paramLabel = "N", converter = Converters.Count.class,
@@ -93,10 +106,14 @@ final class TuneCommand implements Callable<Integer> {
     private OutputOptions output;
 
     private final Progress progress = new Progress();
+    /** Null if none was given. */
+    private Workload workload;
 
     @Override
     public Integer call() {
-        final TunePlan plan = plan();
+        final TunePlan defaults = plan();
+        workload = workload(defaults);
+        final TunePlan plan = workload == null ? defaults : WorkloadTurns.plan(workload, defaults);
         final EffectiveConfiguration configuration = configuration();
         final List<Question> questions = questions(configuration, plan);
         output.check();
@@ -124,17 +141,44 @@ final class TuneCommand implements Callable<Integer> {
             (int) valueBytes);
     }
 
+    /** The workload with the options applied, which {@link #plan} has checked; null if none was given. */
+    private Workload workload(final TunePlan defaults) {
+        final CommandLine commandLine = spec.commandLine();
+        if (workloadName == null) {
+            DataOptions.require(commandLine, threads == null, "--threads: only with a workload file");
+            return null;
+        }
+        DataOptions.require(commandLine, threads == null || threads <= Workload.THREADS_MAX,
+            "--threads " + threads + " is more than " + Workload.THREADS_MAX);
+        final CommandLine.ParseResult given = commandLine.getParseResult();
+        Workload read = WorkloadFile.read(workloadName).with("threads", threads).with("durability", durability)
+            .with("rate", given.hasMatchedOption("--rate") ? rate : null)
+            .with("value.size", given.hasMatchedOption("--value-size") ? valueBytes : null);
+        if (keys != null || isQuick && read.keys() > defaults.keys()) {
+            read = read.with("keys", defaults.keys());
+        }
+        if (durationNs != null || isQuick && read.durationNs() > defaults.durationNs()) {
+            read = read.lasting(defaults.warmUpNs(), defaults.durationNs());
+        }
+        DataOptions.require(commandLine, read.rate() > 0, workloadName + " has no rate, and tune compares latencies at a fixed one: add --rate");
+        DataOptions.require(commandLine, read.threads().size() == 1, workloadName + " has several thread counts: choose one with --threads");
+        return read;
+    }
+
     private EffectiveConfiguration configuration() {
+        final Durability level = workload == null ? durability : workload.durability();
         try {
             return EffectiveConfiguration.builder().profile(profile)
-                .set(ConfigKeys.DURABILITY.name(), durability == null ? null : TuneReport.word(durability)).conclude();
+                .set(ConfigKeys.DURABILITY.name(), level == null ? null : TuneReport.word(level)).conclude();
         } catch (final ConfigException ex) {
             throw new BenchException(ex.getMessage(), ex);
         }
     }
 
     private List<Question> questions(final EffectiveConfiguration configuration, final TunePlan plan) {
-        final List<Question> questions = Questions.of(configuration, plan, Runtime.getRuntime().availableProcessors());
+        final int cores = Runtime.getRuntime().availableProcessors();
+        final List<Question> questions =
+            workload == null ? Questions.of(configuration, plan, cores) : WorkloadTurns.questions(configuration, workload, plan, cores);
         if (only == null) {
             return questions;
         }
@@ -160,9 +204,10 @@ final class TuneCommand implements Callable<Integer> {
         final EffectiveConfiguration configuration,
         final TunePlan plan,
         final List<Question> questions) throws IOException {
-        final TuneReport report = new TuneReport(configuration, plan, isQuick, directory, questions, progress);
-        final EngineTurns turns = new EngineTurns(
-            plan, configuration.profileName(), configuration.choice(ConfigKeys.DURABILITY, Durability.class), place, report);
+        final TuneReport report = new TuneReport(configuration, plan, workload, isQuick, directory, questions, progress);
+        final Durability level = configuration.choice(ConfigKeys.DURABILITY, Durability.class);
+        final TuneRun.Turns turns = workload == null ? new EngineTurns(plan, configuration.profileName(), level, place, report) :
+            new WorkloadTurns(workload.with("durability", level), plan.compileNs(), configuration.profileName(), place, report);
         final long startNs = System.nanoTime();
         final List<Decision> decisions = new TuneRun(plan.runs(), turns).decide(
             questions, () -> !isQuick || System.nanoTime() - startNs < QUICK_NS);

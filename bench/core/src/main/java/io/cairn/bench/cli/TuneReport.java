@@ -11,6 +11,9 @@ import io.cairn.bench.tune.EngineTurns;
 import io.cairn.bench.tune.Question;
 import io.cairn.bench.tune.TunePlan;
 import io.cairn.bench.tune.TunedFile;
+import io.cairn.bench.tune.WorkloadTurns;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadOutcome;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
@@ -23,31 +26,37 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Collects what {@code tune} has seen: says where it is, and makes the report and the file of it. One thread.
  */
-final class TuneReport implements EngineTurns.Listener {
+final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
     private static final double ENOUGH = 0.9;
 
     private final EffectiveConfiguration configuration;
     private final TunePlan plan;
+    /** Null if no workload file was given. */
+    private final Workload workload;
     private final boolean isQuick;
     private final DataDirectory directory;
     private final List<Question> questions;
     private final Progress progress;
     private final Map<String, Series> series = new LinkedHashMap<>();
+    private final Map<String, WorkloadOutcome> outcomes = new LinkedHashMap<>();
     private final List<List<Result>> runs = new ArrayList<>();
 
     TuneReport(
         final EffectiveConfiguration configuration,
         final TunePlan plan,
+        final Workload workload,
         final boolean isQuick,
         final DataDirectory directory,
         final List<Question> questions,
         final Progress progress) {
         this.configuration = configuration;
         this.plan = plan;
+        this.workload = workload;
         this.isQuick = isQuick;
         this.directory = directory;
         this.questions = questions;
@@ -75,6 +84,23 @@ final class TuneReport implements EngineTurns.Listener {
             variant, name -> new Series("put", LoadOperation.PUT, "open", plan.rate(), Map.of(Result.VARIANT, name))).add(outcome));
     }
 
+    @Override
+    public void onOutcome(final Question question, final String value, final int run, final WorkloadOutcome outcome) {
+        final String variant = question.key().name() + '=' + value;
+        runs.get(run - 1).add(result(variant, outcome));
+        outcomes.merge(variant, outcome, WorkloadOutcome::add);
+    }
+
+    private static Result result(final String variant, final WorkloadOutcome outcome) {
+        return outcome.total("open", Map.of(Result.VARIANT, variant));
+    }
+
+    /** For each value that was tried, all its turns together. */
+    private List<Result> results() {
+        return workload == null ? series.values().stream().map(one -> withoutThreads(one.result())).toList() :
+            outcomes.entrySet().stream().map(entry -> result(entry.getKey(), entry.getValue())).toList();
+    }
+
     /** The configuration file. */
     String file(final String command, final List<Decision> decisions) throws IOException {
         final Map<String, Object> machine = MachineFacts.of(directory.path());
@@ -85,9 +111,13 @@ final class TuneReport implements EngineTurns.Listener {
         head.add("disk:       " + Files.getFileStore(directory.path()).name() + ", " + machine.get("fileSystem"));
         head.add("durability: " + configuration.text(ConfigKeys.DURABILITY));
         head.add("command:    " + command);
+        if (workload != null) {
+            head.add("workload:   " + workload.settings().entrySet().stream().map(Object::toString).collect(Collectors.joining("; ")));
+        }
         head.add("date:       " + machine.get("finishedAt"));
         head.add("Each figure is the median of " + plan.runs() + " turns of " + Figures.nanos(plan.durationNs()) + " (lowest to highest), at "
-            + Figures.count(plan.rate()) + " puts per second; cores are what the engine took.");
+            + Figures.count(plan.rate())
+            + (workload == null ? " puts per second; cores are what the engine took." : " calls per second; cores include the calling threads."));
         if (MachineFacts.busyBefore() != null) {
             head.add(MachineFacts.busyBefore());
         }
@@ -104,11 +134,11 @@ final class TuneReport implements EngineTurns.Listener {
         if (directory.isInMemory()) {
             doubts.add("the data directory is in memory: fsync reaches no disk, so give one on a disk to --data-dir");
         }
-        final List<String> late = series.values().stream().map(Series::result).filter(result -> result.achievedRate() < ENOUGH * plan.rate())
+        final List<String> late = results().stream().filter(result -> result.achievedRate() < ENOUGH * plan.rate())
             .map(result -> String.valueOf(result.more().get(Result.VARIANT))).toList();
         if (!late.isEmpty()) {
             doubts.add("fewer than " + Figures.count(plan.rate()) + "/s were achieved with "
-                + (late.size() == series.size() ? "every value" : String.join(", ", late))
+                + (late.size() == results().size() ? "every value" : String.join(", ", late))
                 + ", so latency is mostly queueing there: try a lower --rate");
         }
         for (final ConfigKey key : ConfigKeys.all()) {
@@ -128,6 +158,11 @@ final class TuneReport implements EngineTurns.Listener {
         asked.put("runs", plan.runs());
         asked.put("keys", plan.keys());
         asked.put("valueBytes", plan.valueBytes());
+        if (workload != null) {
+            asked.put("workload", workload.name());
+            workload.settings().forEach(asked::putIfAbsent);
+            asked.keySet().removeAll(List.of("duration", "durability"));
+        }
         final List<String> findings = new ArrayList<>();
         final Map<String, Object> settings = new LinkedHashMap<>();
         for (final Decision decision : decisions) {
@@ -144,8 +179,7 @@ final class TuneReport implements EngineTurns.Listener {
         }
         findings.addAll(doubts());
         return new Document("tune", configuration.profileName(), configuration.text(ConfigKeys.DURABILITY), asked,
-            MachineFacts.of(directory.path()), series.values().stream().map(one -> withoutThreads(one.result())).toList(), List.of(), runs,
-            Map.of("findings", findings, "settings", settings));
+            MachineFacts.of(directory.path()), results(), List.of(), runs, Map.of("findings", findings, "settings", settings));
     }
 
     /** Who allocates what is another question, and a line for each value that was tried. */

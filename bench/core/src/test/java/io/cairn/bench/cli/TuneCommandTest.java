@@ -81,6 +81,19 @@ final class TuneCommandTest {
         assertTrue(out.toString().contains("cairn-bench latency · profile small · durability os"), out.toString());
     }
 
+    @Test
+    void shouldTuneForAWorkloadFile() throws IOException {
+        Files.writeString(directory.resolve("w"), "keys = 100\nmix = get 80%, put 20%\nthreads = 3\nrate = 2k\nduration = 20ms\ndurability = os\n");
+
+        assertEquals(0, run("tune DIR/w --profile small --only state.huge.pages --runs 2 --out DIR/tuned --json DIR/out.json"), err.toString());
+
+        final String text = Files.readString(directory.resolve("tuned"));
+        assertTrue(text.contains("mix=get 80%, put 20%; threads=3; rate=2000/s") && text.contains("\ndurability=os\n"), text);
+        final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
+        assertEquals(List.of("all, open 2,000/s, state.huge.pages=false", "all, open 2,000/s, state.huge.pages=true"),
+            document.results().stream().map(result -> result.label()).sorted().toList());
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "--out DIR/missing/tuned.properties|does not exist",
@@ -96,6 +109,9 @@ final class TuneCommandTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "--runs 1|shows no spread",
+        "mix|add --rate",
+        "put --rate 1k|choose one with --threads",
+        "--threads 2|only with a workload file",
         "--only wal.dir|there are threading.mode, idle.sequencer",
         "--durability sometimes|sometimes",
         "--value-size 1g|is not between"

@@ -10,6 +10,7 @@ import io.cairn.bench.peers.log.LogSuite;
 import io.cairn.bench.peers.service.ServiceSuite;
 import io.cairn.bench.peers.streams.StreamsSuite;
 import io.cairn.bench.peers.streams.TopologySuite;
+import io.cairn.bench.workload.Workload;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.ThreadingMode;
@@ -88,8 +89,8 @@ final class PeerSuites {
 
     private ServiceSuite service(final CommandLine commandLine) {
         for (final int count : threads) {
-            DataOptions.require(commandLine, count >= 1 && count <= ServiceSuite.THREADS_MAX,
-                "--threads " + count + " is not between 1 and " + ServiceSuite.THREADS_MAX);
+            DataOptions.require(commandLine, count >= 1 && count <= Workload.THREADS_MAX,
+                "--threads " + count + " is not between 1 and " + Workload.THREADS_MAX);
         }
         final Map<String, String> settings = new LinkedHashMap<>(overrides);
         if (threading != null) {

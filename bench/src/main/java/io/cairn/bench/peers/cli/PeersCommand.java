@@ -127,7 +127,7 @@ final class PeersCommand implements Callable<Integer> {
     }
 
     /** Every suite has a peer on RocksDB, and none can be set up without its classes. */
-    private static void requireLibrary() {
+    static void requireLibrary() {
         try {
             Class.forName("org.rocksdb.RocksDB", false, PeersCommand.class.getClassLoader());
         } catch (final ClassNotFoundException ex) {

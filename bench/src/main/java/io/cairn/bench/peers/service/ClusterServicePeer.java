@@ -1,22 +1,24 @@
 package io.cairn.bench.peers.service;
 
-import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.workload.SharedStore;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadFile;
+import io.cairn.bench.workload.WorkloadLoader;
+import io.cairn.engine.config.Durability;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /**
  * The service workload against three member processes with fsync, through one client that all threads share. The first turn starts and loads the
  * cluster and warms it up with the two mixes; between turns it is idle.
  */
 public final class ClusterServicePeer implements Peer {
-    private static final int READ_MOSTLY_THREADS = 16;
-    private static final int MIXED_THREADS = 64;
-
     private final String name;
     private final SharedStore store;
     private boolean isWarm;
@@ -65,30 +67,36 @@ public final class ClusterServicePeer implements Peer {
     public void open(final Turn turn) throws Exception {
         isWarm = false;
         store.open(turn.directory(), true);
-        ServicePeer.load(store, turn.plan().keys(), turn.plan().seed());
+        WorkloadLoader.load(store, row("get", turn.plan()), turn.plan().seed());
     }
 
     @Override
     public List<Result> measure(final Turn turn) throws InterruptedException {
         final PeersPlan plan = turn.plan();
+        final SplittableRandom seeds = new SplittableRandom(plan.seed());
         if (!isWarm) {
-            runMixes(newLoad(plan, 0, 1 + plan.compileNs() / 2));
+            runMixes(plan, 0, 1 + plan.compileNs() / 2, seeds);
             isWarm = true;
         }
-        final ServiceLoad load = newLoad(plan, plan.warmUpNs(), plan.durationNs());
-        final List<Result> results = new ArrayList<>(load.run(Workload.PUT_FSYNC, 1, true));
-        results.addAll(load.run(Workload.GET, 1, true));
-        results.addAll(runMixes(load));
+        final List<Result> results = new ArrayList<>();
+        for (final String single : List.of("put-fsync", "get")) {
+            results.addAll(ServiceSuite.measure(store, row(single, plan).lasting(plan.warmUpNs(), plan.durationNs()), 1, seeds));
+        }
+        results.addAll(runMixes(plan, plan.warmUpNs(), plan.durationNs(), seeds));
         return results;
     }
 
-    private ServiceLoad newLoad(final PeersPlan plan, final long warmUpNs, final long durationNs) {
-        return new ServiceLoad(store, plan.keys(), KeyChooser.Distribution.UNIFORM, plan.seed(), warmUpNs, durationNs, false);
+    private static Workload row(final String row, final PeersPlan plan) {
+        return WorkloadFile.builtIn(row).with("keys", plan.keys()).with("durability", Durability.GROUP);
     }
 
-    private static List<Result> runMixes(final ServiceLoad load) throws InterruptedException {
-        final List<Result> results = new ArrayList<>(load.run(Workload.MIX, READ_MOSTLY_THREADS, true));
-        results.addAll(load.run(Workload.MIX_FSYNC, MIXED_THREADS, true));
+    private List<Result> runMixes(final PeersPlan plan, final long warmUpNs, final long durationNs, final SplittableRandom seeds)
+        throws InterruptedException {
+        final List<Result> results = new ArrayList<>();
+        for (final String mix : List.of("mix", "mix-fsync")) {
+            final Workload workload = row(mix, plan).lasting(warmUpNs, durationNs);
+            results.addAll(ServiceSuite.measure(store, workload, workload.threads().get(0), seeds));
+        }
         return results;
     }
 

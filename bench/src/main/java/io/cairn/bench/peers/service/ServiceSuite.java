@@ -1,16 +1,29 @@
 package io.cairn.bench.peers.service;
 
 import io.cairn.bench.load.KeyChooser;
+import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Suite;
+import io.cairn.bench.peers.Turn;
+import io.cairn.bench.report.Result;
+import io.cairn.bench.workload.Mix;
+import io.cairn.bench.workload.ServiceData;
+import io.cairn.bench.workload.SharedCairn;
+import io.cairn.bench.workload.SharedStore;
+import io.cairn.bench.workload.ValueSizes;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadFile;
+import io.cairn.bench.workload.WorkloadRunner;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.SplittableRandom;
 
 /**
- * The service workload: many threads share one embedded store through its blocking API, with text keys and values of mixed lengths.
+ * The service workload: many threads share one embedded store through its blocking API, with text keys and values of mixed lengths. Each row
+ * is a built-in workload file.
  *
  * @param selectedRows  some of {@link #rows}; empty for all.
  * @param threads       numbers of threads for every row; empty for each row's own.
@@ -22,8 +35,6 @@ public record ServiceSuite(
 
     /** The name in {@code --suite}. */
     public static final String NAME = "service";
-    /** The most threads of a row. */
-    public static final int THREADS_MAX = 1_024;
 
     @Override
     public String name() {
@@ -37,11 +48,32 @@ public record ServiceSuite(
 
     @Override
     public List<String> rows() {
-        return Stream.of(Workload.values()).map(Workload::row).toList();
+        return WorkloadFile.SERVICE;
     }
 
     List<Workload> workloads() {
-        return Stream.of(Workload.values()).filter(workload -> selectedRows.isEmpty() || selectedRows.contains(workload.row())).toList();
+        return rows().stream().filter(row -> selectedRows.isEmpty() || selectedRows.contains(row))
+            .map(row -> WorkloadFile.builtIn(row).with("distribution", distribution)).toList();
+    }
+
+    /** Runs one row: one result for the reads and one for the puts, if it has them. */
+    static List<Result> measure(final SharedStore store, final Workload row, final int threads, final SplittableRandom seeds)
+        throws InterruptedException {
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("row", row.name());
+        fields.put(Comparison.DURABILITY, Turn.durability(row.isSynced()));
+        return WorkloadRunner.run(store, row, threads, seeds).byOperation(describe(row, threads), fields);
+    }
+
+    /** The conditions in words, which tell the series of one operation apart. */
+    private static String describe(final Workload row, final int threads) {
+        final String callers = threads + (row.writers() > 0 ? " reader" : " thread") + (threads == 1 ? "" : "s");
+        final String durability = row.isSynced() ? " with fsync" : " without fsync";
+        final long putPercent = Math.round(100 * row.mix().share(Mix.Operation.PUT));
+        if (row.writers() > 0) {
+            return callers + " and " + row.writers() + " writer" + durability;
+        }
+        return putPercent == 0 ? callers : callers + (putPercent == 100 ? "" : ", " + putPercent + " % puts") + durability;
     }
 
     @Override
@@ -50,6 +82,6 @@ public record ServiceSuite(
         return List.of(
             new ServicePeer("cairn", new SharedCairn(cairnSettings), this),
             new ServicePeer("rocksdb", new SharedRocks(stateBytes), this),
-            new ServicePeer("lmdb", new SharedLmdb(stateBytes), this));
+            new ServicePeer("lmdb", new SharedLmdb(stateBytes, ValueSizes.SERVICE), this));
     }
 }

@@ -2,6 +2,8 @@ package io.cairn.bench.peers.service;
 
 import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.peers.Turn;
+import io.cairn.bench.workload.CairnCalls;
+import io.cairn.bench.workload.SharedStore;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.KeyValueStore;
@@ -37,7 +39,7 @@ final class SharedCairnCluster implements SharedStore {
 
     @Override
     public Client newClient() {
-        return new SharedCairn.CairnCalls(store);
+        return new CairnCalls(store, store);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.service;
 
 import io.cairn.bench.peers.LibraryVersion;
+import io.cairn.bench.workload.SharedStore;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.KV;

@@ -1,6 +1,10 @@
 package io.cairn.bench.peers.service;
 
 import io.cairn.bench.peers.LmdbEnvironment;
+import io.cairn.bench.workload.ServiceData;
+import io.cairn.bench.workload.SharedStore;
+import io.cairn.bench.workload.ValueSizes;
+import io.cairn.bench.workload.Workload;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.BitUtil;
 import org.agrona.BufferUtil;
@@ -22,10 +26,12 @@ import java.util.List;
  */
 final class SharedLmdb implements SharedStore {
     private final long stateBytes;
+    private final int valueBytesMax;
     private Env<DirectBuffer> environment;
     private Dbi<DirectBuffer> database;
 
-    SharedLmdb(final long stateBytes) {
+    SharedLmdb(final long stateBytes, final ValueSizes sizes) {
+        valueBytesMax = sizes.boundBytes();
         this.stateBytes = stateBytes;
     }
 
@@ -36,7 +42,7 @@ final class SharedLmdb implements SharedStore {
 
     @Override
     public void open(final Path directory, final boolean isSynced) {
-        environment = LmdbEnvironment.open(directory, isSynced, stateBytes, ServiceSuite.THREADS_MAX + 1);
+        environment = LmdbEnvironment.open(directory, isSynced, stateBytes, 2 * Workload.THREADS_MAX);
         database = LmdbEnvironment.database(environment);
     }
 
@@ -75,7 +81,7 @@ final class SharedLmdb implements SharedStore {
 
     private final class LmdbCalls implements Client {
         private final NativeArgument nativeKey = new NativeArgument(ServiceData.KEY_BYTES_MAX);
-        private final NativeArgument nativeValue = new NativeArgument(ServiceData.VALUE_BYTES_MAX);
+        private final NativeArgument nativeValue = new NativeArgument(valueBytesMax);
         private final Txn<DirectBuffer> reading = environment.txnRead();
         private final Cursor<DirectBuffer> cursor = database.openCursor(reading);
 

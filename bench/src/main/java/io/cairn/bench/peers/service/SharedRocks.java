@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.service;
 
 import io.cairn.bench.peers.RocksDatabase;
+import io.cairn.bench.workload.SharedStore;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.CloseHelper;
 import org.rocksdb.CompressionType;

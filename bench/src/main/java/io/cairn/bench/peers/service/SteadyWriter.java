@@ -1,6 +1,8 @@
 package io.cairn.bench.peers.service;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.workload.ServiceData;
+import io.cairn.bench.workload.SharedStore;
 import org.HdrHistogram.Histogram;
 
 import java.util.SplittableRandom;

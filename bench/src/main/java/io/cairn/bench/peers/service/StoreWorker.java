@@ -1,7 +1,13 @@
 package io.cairn.bench.peers.service;
 
-import io.cairn.bench.load.KeyChooser;
-import io.cairn.bench.report.Result;
+import io.cairn.bench.workload.ServiceData;
+import io.cairn.bench.workload.SharedCairn;
+import io.cairn.bench.workload.SharedStore;
+import io.cairn.bench.workload.ValueSizes;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadFile;
+import io.cairn.bench.workload.WorkloadOutcome;
+import io.cairn.bench.workload.WorkloadRunner;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotVerifier;
@@ -18,6 +24,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 
 /**
  * One store with the data of the service workload, without fsync, in a process of its own. It reads one command a line from standard input and
@@ -59,7 +66,7 @@ public final class StoreWorker {
         return switch (product) {
             case "cairn" -> new SharedCairn(settings);
             case "rocksdb" -> new SharedRocks(stateBytes, memoryBytes / 3, CompressionType.LZ4_COMPRESSION);
-            default -> new SharedLmdb(stateBytes);
+            default -> new SharedLmdb(stateBytes, ValueSizes.SERVICE);
         };
     }
 
@@ -203,11 +210,11 @@ public final class StoreWorker {
     private long measure(final String[] words) throws InterruptedException {
         final long durationNs = Long.parseLong(words[3]);
         final long warmUpNs = words.length > 4 ? Long.parseLong(words[4]) : durationNs / 2;
-        final ServiceLoad load = new ServiceLoad(store, keys, KeyChooser.Distribution.parse(words[1]), ++seed, warmUpNs, durationNs, isJson);
-        // Only the share of puts is taken from the workload: the store is open without fsync.
-        final Workload workload = "get".equals(words[0]) ? Workload.GET : "put".equals(words[0]) ? Workload.PUT : Workload.MIX_FSYNC;
-        final List<Result> results = load.run(workload, Integer.parseInt(words[2]), false);
-        return Math.round(results.stream().mapToDouble(Result::achievedRate).sum());
+        // The durability of the workload does not apply: the store is open without fsync.
+        final Workload workload = WorkloadFile.builtIn("mix".equals(words[0]) ? "mix-fsync" : words[0])
+            .with("keys", keys).with("distribution", words[1]).with("value.kind", isJson ? "json" : "random").lasting(warmUpNs, durationNs);
+        final WorkloadOutcome outcome = WorkloadRunner.run(store, workload, Integer.parseInt(words[2]), new SplittableRandom(++seed));
+        return Math.round(outcome.total("", Map.of()).achievedRate());
     }
 
     /** Cairn only: every byte of the newest snapshot and its chain, then every row. */

@@ -1,2 +1,2 @@
-/** The service workload: many threads share one embedded store. */
+/** The service suite and the peers of a workload file: many threads share one store. */
 package io.cairn.bench.peers.service;

@@ -1,4 +1,4 @@
-package io.cairn.bench.peers.service;
+package io.cairn.bench.workload;
 
 import io.cairn.engine.client.KeyValueTable.Row;
 
@@ -9,7 +9,7 @@ import java.util.List;
  * A store that many threads share through blocking calls on byte arrays. Everything that is read is copied to the heap. One thread opens and closes
  * it, possibly several times.
  */
-interface SharedStore {
+public interface SharedStore {
     /** One thread's access. Arguments may be reused when a call has returned. */
     interface Client extends AutoCloseable {
         /** The value, or null. */

@@ -1,4 +1,4 @@
-package io.cairn.bench.peers.service;
+package io.cairn.bench.workload;
 
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -1,4 +1,4 @@
-package io.cairn.bench.peers.service;
+package io.cairn.bench.workload;
 
 import io.cairn.bench.report.Json;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class ServiceDataTest {
     private static final int KEYS = 50_000;
 
-    private final ServiceData data = new ServiceData(1);
+    private final ServiceData data = new ServiceData(1, false);
 
     @Test
     void shouldMakeDistinctKeysOfAbout32Bytes() {

@@ -1,4 +1,4 @@
-package io.cairn.bench.peers.service;
+package io.cairn.bench.workload;
 
 import io.cairn.bench.load.KeyBytes;
 
@@ -11,15 +11,15 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Keys and values of the service workload. Keys are text of 30 to 34 bytes with shared prefixes, such as {@code tenant/2a/user/9e3779b1/profile};
+ * Keys and values of a workload. Keys are text of 30 to 34 bytes with shared prefixes, such as {@code tenant/2a/user/9e3779b1/profile};
  * consecutive numbers are scattered over the key space. A value is random bytes between its key's number and its own length, or a JSON record
  * with that number, so that every read can be checked. Each thread has its own instance.
  */
-final class ServiceData {
-    static final int KEY_BYTES_MAX = 34;
-    static final int VALUE_BYTES_MAX = 2_500 + JsonOrders.EXCESS_BYTES;
-    /** Mean length of a key and its value. */
-    static final int ENTRY_BYTES = 360;
+public final class ServiceData {
+    /** The longest key. */
+    public static final int KEY_BYTES_MAX = 34;
+    /** Mean length of a key and its value in the service workload. */
+    public static final int ENTRY_BYTES = 360;
 
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -31,22 +31,26 @@ final class ServiceData {
 
     private final byte[][] keys = Stream.of("orders", "profile", "addresses", "last-login")
         .map(kind -> ("tenant/00/user/00000000/" + kind).getBytes(StandardCharsets.US_ASCII)).toArray(byte[][]::new);
-    private final byte[] scratch = new byte[VALUE_BYTES_MAX];
+    private final byte[] scratch;
+    private final ValueSizes sizes;
     private final SplittableRandom random;
     /** Null for random values. */
     private final JsonOrders orders;
 
-    ServiceData(final long seed) {
-        this(seed, false);
+    /** With the value sizes of the service workload. */
+    public ServiceData(final long seed, final boolean isJson) {
+        this(seed, ValueSizes.SERVICE, isJson);
     }
 
-    ServiceData(final long seed, final boolean isJson) {
+    ServiceData(final long seed, final ValueSizes sizes, final boolean isJson) {
+        this.sizes = sizes;
+        scratch = new byte[sizes.boundBytes()];
         random = new SplittableRandom(seed);
         orders = isJson ? new JsonOrders(random, scratch) : null;
     }
 
     /** The key, valid until the next call. It is computed because a table of keys would add cache misses to every operation. */
-    byte[] key(final int number) {
+    public byte[] key(final int number) {
         final long mixed = KeyBytes.mix(number);
         final byte[] key = keys[(int) (mixed >>> 62)];
         putHex(key, TENANT_OFFSET, 2, (int) mixed);
@@ -61,12 +65,11 @@ final class ServiceData {
     }
 
     /**
-     * A new value of a newly drawn length: 20 to 200 bytes (70 %), 200 to 800 (22 %) or 1,000 to 2,500 (8 %); JSON ends at the nearest field. Only
-     * the result is allocated, because the stores take arrays of the exact length.
+     * A new value of a newly drawn length; JSON ends at the nearest field. Only the result is allocated, because the stores take arrays of the exact
+     * length.
      */
-    byte[] value(final int number) {
-        final int share = random.nextInt(100);
-        final int length = share < 70 ? random.nextInt(20, 200) : share < 92 ? random.nextInt(200, 800) : random.nextInt(1_000, 2_500);
+    public byte[] value(final int number) {
+        final int length = sizes.draw(random);
         return Arrays.copyOf(scratch, orders != null ? orders.write(number, length) : writeRandom(number, length));
     }
 
@@ -81,7 +84,7 @@ final class ServiceData {
     }
 
     /** Throws unless the value is complete and belongs to the key. */
-    void check(final int number, final byte[] value) {
+    public void check(final int number, final byte[] value) {
         if (value == null || !(orders != null ? JsonOrders.isRecordOf(number, value) : isRandomValueOf(number, value))) {
             throw new IllegalStateException("key " + number + (value == null ? " is missing" : " has a wrong value of " + value.length + " bytes"));
         }

@@ -1,0 +1,106 @@
+package io.cairn.bench.tune;
+
+import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.report.Latency;
+import io.cairn.bench.workload.Mix;
+import io.cairn.bench.workload.SharedCairn;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadLoader;
+import io.cairn.bench.workload.WorkloadOutcome;
+import io.cairn.bench.workload.WorkloadRunner;
+import io.cairn.engine.config.EffectiveConfiguration;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/**
+ * Measures a value under a workload file. The store is loaded once, and each turn opens it with its own settings. Snapshots stay on, because they
+ * are part of what the workload's application would see. One thread.
+ */
+public final class WorkloadTurns implements TuneRun.Turns {
+    private static final long SEED = 1;
+
+    private final Workload workload;
+    private final long compileNs;
+    private final String profile;
+    private final Path place;
+    private final Listener listener;
+    private final SplittableRandom seeds = new SplittableRandom(SEED);
+    private boolean isLoaded;
+
+    /** Hears of every turn and its outcome. */
+    public interface Listener {
+        /** A turn begins; run 0 is the warm-up. */
+        void onTurn(Question question, String value, int run);
+
+        /** A recorded turn has ended. */
+        void onOutcome(Question question, String value, int run, WorkloadOutcome outcome);
+    }
+
+    /**
+     * Prepares the turns.
+     *
+     * @param workload  with a rate, a durability and one number of threads.
+     * @param compileNs of each unrecorded turn, in which the JVM compiles the code that a value uses.
+     * @param place     an empty directory on the disk to measure.
+     */
+    public WorkloadTurns(final Workload workload, final long compileNs, final String profile, final Path place, final Listener listener) {
+        this.workload = workload;
+        this.compileNs = compileNs;
+        this.profile = profile;
+        this.place = place;
+        this.listener = listener;
+    }
+
+    /** The plan of a workload; the number of runs and the time to compile are those of the defaults. */
+    public static TunePlan plan(final Workload workload, final TunePlan defaults) {
+        return new TunePlan(workload.rate(), defaults.runs(), workload.durationNs(), workload.warmUpNs(),
+            Math.min(defaults.compileNs(), workload.durationNs()), workload.keys(), workload.valueSizes().meanBytes());
+    }
+
+    /** As {@link Questions#of}, but a setting that would only matter with longer values than the workload's is not tried. */
+    public static List<Question> questions(
+        final EffectiveConfiguration configuration, final Workload workload, final TunePlan plan, final int cores) {
+        final long putRate = Math.round(plan.rate() * workload.mix().share(Mix.Operation.PUT));
+        final TunePlan puts = new TunePlan(
+            putRate, plan.runs(), plan.durationNs(), plan.warmUpNs(), plan.compileNs(), plan.keys(), plan.valueBytes());
+        return Questions.of(configuration, puts, cores).stream()
+            .map(question -> question.valueBytes() == plan.valueBytes() ? question : question.closed("a turn of this workload fills no segment"))
+            .toList();
+    }
+
+    @Override
+    public Sample take(final Question question, final String value, final Map<String, String> settings, final int run) {
+        listener.onTurn(question, value, run);
+        final WorkloadOutcome outcome = measure(run == 0 ? workload.lasting(0, compileNs) : workload, settings);
+        if (run == 0) {
+            return null;
+        }
+        final Latency latency = outcome.total("", Map.of()).latency();
+        final Sample sample = new Sample(latency.p50(), latency.p99(), outcome.cores());
+        listener.onOutcome(question, value, run, outcome);
+        return sample;
+    }
+
+    private WorkloadOutcome measure(final Workload turn, final Map<String, String> settings) {
+        final SharedCairn store = new SharedCairn(new EngineSettings(profile, workload.durability(), null, settings));
+        try {
+            store.open(place, workload.isSynced());
+            if (!isLoaded) {
+                WorkloadLoader.load(store, workload, SEED);
+                isLoaded = true;
+            }
+            WorkloadLoader.readAll(store, workload);
+            return WorkloadRunner.run(store, turn, workload.threads().get(0), seeds);
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted during a turn", ex);
+        } catch (final Exception ex) {
+            throw new IllegalStateException("the workload failed with " + settings + ": " + ex.getMessage(), ex);
+        } finally {
+            store.close();
+        }
+    }
+}

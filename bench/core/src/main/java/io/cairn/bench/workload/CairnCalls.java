@@ -1,0 +1,45 @@
+package io.cairn.bench.workload;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.WriteBatch;
+
+import java.util.List;
+
+/**
+ * Calls to one table of Cairn, and to no other.
+ *
+ * @param table of that store, or the store itself for its default table.
+ */
+public record CairnCalls(KeyValueStore store, KeyValueTable table) implements SharedStore.Client {
+    @Override
+    public byte[] get(final byte[] key) {
+        return table.get(key);
+    }
+
+    @Override
+    public void put(final byte[] key, final byte[] value) {
+        table.put(key, value);
+    }
+
+    @Override
+    public void putAll(final List<Row> rows) {
+        final WriteBatch batch = new WriteBatch();
+        rows.forEach(row -> batch.put(table.id(), row.key(), row.value()));
+        store.write(batch);
+    }
+
+    @Override
+    public void deleteAll(final List<byte[]> keys) {
+        final WriteBatch batch = new WriteBatch();
+        keys.forEach(key -> batch.delete(table.id(), key));
+        store.write(batch);
+    }
+
+    @Override
+    public List<Row> scan(final byte[] from, final int rowsMax) {
+        return table.scan(KeyRange.all().from(from).limit(rowsMax));
+    }
+}

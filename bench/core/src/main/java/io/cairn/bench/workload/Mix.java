@@ -1,0 +1,64 @@
+package io.cairn.bench.workload;
+
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The shares of gets, scans and puts among the calls. Immutable. */
+public final class Mix {
+    /** What a call does. */
+    public enum Operation {
+        GET, SCAN, PUT
+    }
+
+    private static final Operation[] OPERATIONS = Operation.values();
+
+    private final int[] parts;
+    /** Null if there are several operations. */
+    private final Operation only;
+
+    private Mix(final int[] parts) {
+        this.parts = parts;
+        only = operations().size() == 1 ? operations().get(0) : null;
+    }
+
+    static Mix parse(final String text) {
+        final int[] parts = new int[OPERATIONS.length];
+        for (final Notation.Share share : Notation.shares(text, "get 95%, put 5%")) {
+            final String name = share.item().replaceFirst("s$", "");
+            Notation.require(name.matches("get|scan|put"), "expected get, scan or put, or several with percentages, such as get 95%, put 5%");
+            final int index = Notation.choice(name, OPERATIONS).ordinal();
+            Notation.require(parts[index] == 0, name + " is named twice");
+            parts[index] = share.parts();
+        }
+        return new Mix(parts);
+    }
+
+    Operation draw(final SplittableRandom random) {
+        if (only != null) {
+            return only;
+        }
+        int index = 0;
+        for (int rest = random.nextInt(Notation.WHOLE); rest >= parts[index]; index++) {
+            rest -= parts[index];
+        }
+        return OPERATIONS[index];
+    }
+
+    /** Those with a share above zero. */
+    public List<Operation> operations() {
+        return Stream.of(OPERATIONS).filter(operation -> parts[operation.ordinal()] > 0).toList();
+    }
+
+    /** From 0 to 1. */
+    public double share(final Operation operation) {
+        return (double) parts[operation.ordinal()] / Notation.WHOLE;
+    }
+
+    @Override
+    public String toString() {
+        return operations().stream().map(operation -> new Notation.Share(Notation.word(operation), parts[operation.ordinal()]).toString())
+            .collect(Collectors.joining(", "));
+    }
+}

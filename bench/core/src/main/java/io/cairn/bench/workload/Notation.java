@@ -1,0 +1,132 @@
+package io.cairn.bench.workload;
+
+import io.cairn.bench.report.Figures;
+
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.DoubleFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Reads and writes the numbers of a workload file. Text that is malformed, ambiguous or out of range causes an {@link IllegalArgumentException}
+ * whose message says how to write it.
+ */
+final class Notation {
+    /** Shares are counted in hundredths of a percent. */
+    static final int WHOLE = 10_000;
+
+    private static final Pattern QUANTITY = Pattern.compile("(\\d{1,18}(?:\\.\\d{1,9})?) ?(\\p{L}*)");
+    private static final Pattern GROUPED = Pattern.compile("[1-9]\\d{0,2}([,_' ]\\d{3}){1,5}");
+    /** A thousands separator in some countries, a decimal point in others. */
+    private static final Pattern AMBIGUOUS = Pattern.compile("[1-9]\\d{0,2}\\.\\d{3}");
+    private static final Pattern SHARE_LAST = Pattern.compile("(.*?)[ :=(]+(\\d{1,3}(?:\\.\\d{1,2})?) ?%\\)?");
+    private static final Pattern SHARE_FIRST = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,2})?) ?%[ :=]*(.+)");
+    private static final Map<String, Long> COUNTS = Map.of("", 1L, "k", 1_000L, "m", 1_000_000L);
+    private static final Map<String, Long> SIZES = Map.of(
+        "", 1L, "b", 1L, "byte", 1L, "bytes", 1L, "k", 1L << 10, "kb", 1L << 10, "kib", 1L << 10, "m", 1L << 20, "mb", 1L << 20, "mib", 1L << 20);
+    private static final long MS = 1_000_000;
+    private static final long S = 1_000 * MS;
+    private static final Map<String, Long> DURATIONS = Map.ofEntries(
+        Map.entry("ns", 1L), Map.entry("us", 1_000L), Map.entry("ms", MS),
+        Map.entry("s", S), Map.entry("sec", S), Map.entry("second", S), Map.entry("seconds", S),
+        Map.entry("min", 60 * S), Map.entry("minute", 60 * S), Map.entry("minutes", 60 * S),
+        Map.entry("h", 3_600 * S), Map.entry("hour", 3_600 * S), Map.entry("hours", 3_600 * S));
+
+    private Notation() {
+    }
+
+    /** One item of a list such as {@code get 95%, put 5%}. */
+    record Share(String item, int parts) {
+        @Override
+        public String toString() {
+            return parts == WHOLE ? item : item + ' ' + percent(parts) + '%';
+        }
+    }
+
+    static long count(final String text, final long min, final long max) {
+        final String plain = GROUPED.matcher(text).matches() ? text.replaceAll("\\D", "") : text;
+        return within(quantity(plain, COUNTS, "a whole number, such as 16, 4000, 50k or 1m"), min, max, Figures::count);
+    }
+
+    static int sizeBytes(final String text, final int min, final int max) {
+        return (int) within(quantity(text, SIZES, "a number of bytes, such as 100, 1500 or 4k"), min, max, Figures::bytes);
+    }
+
+    static long durationNs(final String text, final long minNs, final long maxNs) {
+        final BigDecimal ns = "0".equals(text) ? BigDecimal.ZERO : quantity(text, DURATIONS, "a time with its unit, such as 500ms, 10s, 2min or 1h");
+        return within(ns, minNs, maxNs, bound -> duration((long) bound));
+    }
+
+    private static BigDecimal quantity(final String text, final Map<String, Long> units, final String expected) {
+        final Matcher matcher = QUANTITY.matcher(text);
+        require(matcher.matches() && units.containsKey(matcher.group(2)), "expected " + expected);
+        require(!AMBIGUOUS.matcher(matcher.group(1)).matches(), "the point may separate decimals or thousands; write the number without it");
+        final BigDecimal value = new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(units.get(matcher.group(2))));
+        require(value.stripTrailingZeros().scale() <= 0, "expected " + expected);
+        return value;
+    }
+
+    private static long within(final BigDecimal value, final long min, final long max, final DoubleFunction<String> format) {
+        require(value.compareTo(BigDecimal.valueOf(min)) >= 0 && value.compareTo(BigDecimal.valueOf(max)) <= 0,
+            "must be between " + format.apply(min) + " and " + format.apply(max));
+        return value.longValue();
+    }
+
+    /** Items with percentages that add up to 100, or a single item without one. */
+    static List<Share> shares(final String text, final String example) {
+        require(!text.matches(".*\\d,\\d.*"), "write numbers without commas, such as " + example);
+        final String[] items = text.split(" ?[,;] ?");
+        final List<Share> shares = new ArrayList<>();
+        for (final String item : items) {
+            final Matcher last = SHARE_LAST.matcher(item);
+            final Matcher first = SHARE_FIRST.matcher(item);
+            if (last.matches()) {
+                shares.add(new Share(last.group(1), parts(last.group(2))));
+            } else if (first.matches()) {
+                shares.add(new Share(first.group(2), parts(first.group(1))));
+            } else {
+                require(items.length == 1 && !item.contains("%"), "give each item a percentage, such as " + example);
+                shares.add(new Share(item, WHOLE));
+            }
+        }
+        final int total = shares.stream().mapToInt(Share::parts).sum();
+        require(total == WHOLE, "the shares add up to " + percent(total) + "%, not 100%");
+        return shares;
+    }
+
+    private static int parts(final String percent) {
+        return new BigDecimal(percent).movePointRight(2).intValueExact();
+    }
+
+    static String percent(final int parts) {
+        return BigDecimal.valueOf(parts, 2).stripTrailingZeros().toPlainString();
+    }
+
+    /** In the largest unit that gives a whole number. */
+    static String duration(final long ns) {
+        final String unit = ns == 0 ? "s" :
+            Stream.of("h", "min", "s", "ms", "us").filter(name -> ns % DURATIONS.get(name) == 0).findFirst().orElse("ns");
+        return ns / DURATIONS.get(unit) + unit;
+    }
+
+    static <E extends Enum<E>> E choice(final String text, final E[] choices) {
+        final List<String> words = Stream.of(choices).map(Notation::word).toList();
+        require(words.contains(text), "expected one of " + String.join(", ", words));
+        return choices[words.indexOf(text)];
+    }
+
+    static String word(final Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
+
+    static void require(final boolean isRight, final String otherwise) {
+        if (!isRight) {
+            throw new IllegalArgumentException(otherwise);
+        }
+    }
+}

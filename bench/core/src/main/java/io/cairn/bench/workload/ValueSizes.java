@@ -1,0 +1,73 @@
+package io.cairn.bench.workload;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The lengths of values: ranges with shares, and a uniform distribution within each range. Immutable. */
+public final class ValueSizes {
+    /** Those of the service workload. */
+    public static final ValueSizes SERVICE = new ValueSizes(new Range(20, 199, 7_000), new Range(200, 799, 2_200), new Range(1_000, 2_499, 800));
+
+    /** A random value holds its key's number and its own length. */
+    private static final int BYTES_MIN = 2 * Integer.BYTES;
+    private static final int BYTES_MAX = 1 << 20;
+
+    private final Range[] ranges;
+
+    /** Both ends are included. */
+    private record Range(int minBytes, int maxBytes, int parts) {
+    }
+
+    private ValueSizes(final Range... ranges) {
+        this.ranges = ranges;
+    }
+
+    static ValueSizes parse(final String text) {
+        final List<Range> ranges = new ArrayList<>();
+        for (final Notation.Share share : Notation.shares(text, "100 90%, 1000-4000 10%")) {
+            final String[] ends = share.item().split(" ?(-|–|\\.\\.|to) ?", 2);
+            final int minBytes = Notation.sizeBytes(ends[0], BYTES_MIN, BYTES_MAX);
+            final int maxBytes = Notation.sizeBytes(ends[ends.length - 1], BYTES_MIN, BYTES_MAX);
+            Notation.require(minBytes <= maxBytes, "write the smaller size of a range first");
+            // In "16-64k" the unit may or may not apply to both ends.
+            Notation.require(!ends[0].matches("\\d+") || !ends[ends.length - 1].matches(".*[km]i?b?"),
+                "give both ends of the range a unit, such as 16b-64k or 16k-64k");
+            if (share.parts() > 0) {
+                ranges.add(new Range(minBytes, maxBytes, share.parts()));
+            }
+        }
+        return new ValueSizes(ranges.toArray(Range[]::new));
+    }
+
+    int draw(final SplittableRandom random) {
+        int index = 0;
+        for (int rest = random.nextInt(Notation.WHOLE); rest >= ranges[index].parts; index++) {
+            rest -= ranges[index].parts;
+        }
+        return random.nextInt(ranges[index].minBytes, ranges[index].maxBytes + 1);
+    }
+
+    /** The mean length. */
+    public int meanBytes() {
+        return (int) (Stream.of(ranges).mapToLong(range -> (long) range.parts * (range.minBytes + range.maxBytes)).sum() / (2 * Notation.WHOLE));
+    }
+
+    /** An upper bound for values of either kind. */
+    public int boundBytes() {
+        int maxBytes = 0;
+        for (final Range range : ranges) {
+            maxBytes = Math.max(maxBytes, range.maxBytes);
+        }
+        return maxBytes + JsonOrders.EXCESS_BYTES;
+    }
+
+    @Override
+    public String toString() {
+        return Stream.of(ranges)
+            .map(range -> new Notation.Share(range.minBytes + (range.minBytes == range.maxBytes ? "" : "-" + range.maxBytes), range.parts).toString())
+            .collect(Collectors.joining(", "));
+    }
+}

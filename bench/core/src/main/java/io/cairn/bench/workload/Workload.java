@@ -1,0 +1,221 @@
+package io.cairn.bench.workload;
+
+import io.cairn.bench.load.KeyChooser;
+import io.cairn.engine.config.Durability;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The settings of a workload file. Immutable: {@link #with} changes a copy. */
+public final class Workload {
+    /** The most threads of one kind. */
+    public static final int THREADS_MAX = 1_024;
+
+    static final List<String> KEYS = List.of(
+        "keys", "value.size", "value.kind", "distribution", "mix", "scan.rows", "threads", "writers", "rate", "duration", "warmup", "durability");
+
+    private static final int KEYS_MAX = 2_000_000_000;
+    private static final int RATE_MAX = 10_000_000;
+    private static final int SCAN_ROWS_MAX = 10_000;
+    private static final long DURATION_NS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long DURATION_NS_MAX = TimeUnit.HOURS.toNanos(24);
+    private static final long DEFAULT_WARM_UP_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private enum ValueKind {
+        RANDOM, JSON
+    }
+
+    private final String name;
+    private int keys = 1_000_000;
+    private ValueSizes valueSizes = ValueSizes.SERVICE;
+    private ValueKind valueKind = ValueKind.RANDOM;
+    private KeyChooser.Distribution distribution = KeyChooser.Distribution.UNIFORM;
+    private Mix mix = Mix.parse("get");
+    private int scanRows = 50;
+    private List<Integer> threads = List.of(1);
+    private int writers;
+    private long rate;
+    private long durationNs = TimeUnit.SECONDS.toNanos(10);
+    private Long warmUpNs;
+    private Durability durability;
+
+    /** A workload with the default of every setting. */
+    Workload(final String name) {
+        this.name = name;
+    }
+
+    private Workload(final Workload other) {
+        name = other.name;
+        keys = other.keys;
+        valueSizes = other.valueSizes;
+        valueKind = other.valueKind;
+        distribution = other.distribution;
+        mix = other.mix;
+        scanRows = other.scanRows;
+        threads = other.threads;
+        writers = other.writers;
+        rate = other.rate;
+        durationNs = other.durationNs;
+        warmUpNs = other.warmUpNs;
+        durability = other.durability;
+    }
+
+    /**
+     * A copy with one setting changed.
+     *
+     * @param value whose text is read as in a file; null changes nothing.
+     * @throws IllegalArgumentException if the value is invalid. The message names neither key nor value.
+     */
+    public Workload with(final String key, final Object value) {
+        if (value == null) {
+            return this;
+        }
+        final Workload copy = new Workload(this);
+        copy.set(key, value.toString().toLowerCase(Locale.ROOT));
+        return copy;
+    }
+
+    /** A copy with other times, which may be shorter than a file allows. */
+    public Workload lasting(final long newWarmUpNs, final long newDurationNs) {
+        final Workload copy = new Workload(this);
+        copy.warmUpNs = newWarmUpNs;
+        copy.durationNs = newDurationNs;
+        return copy;
+    }
+
+    private void set(final String key, final String text) {
+        switch (key) {
+            case "keys" -> keys = (int) Notation.count(text, 1, KEYS_MAX);
+            case "value.size" -> valueSizes = ValueSizes.parse(text);
+            case "value.kind" -> valueKind = Notation.choice(text, ValueKind.values());
+            case "distribution" -> distribution = Notation.choice(text, KeyChooser.Distribution.values());
+            case "mix" -> mix = Mix.parse(text);
+            case "scan.rows" -> scanRows = (int) Notation.count(text, 1, SCAN_ROWS_MAX);
+            case "threads" -> threads = parseThreads(text);
+            case "writers" -> writers = (int) Notation.count(text, 0, THREADS_MAX);
+            case "rate" -> rate = parseRate(text);
+            case "duration" -> durationNs = Notation.durationNs(text, DURATION_NS_MIN, DURATION_NS_MAX);
+            case "warmup" -> warmUpNs = Notation.durationNs(text, 0, DURATION_NS_MAX);
+            case "durability" -> durability = Notation.choice(text, Durability.values());
+            default -> throw new IllegalArgumentException("unknown key " + key);
+        }
+    }
+
+    private static List<Integer> parseThreads(final String text) {
+        Notation.require(!text.matches(".*\\d,0.*"), "a comma separates thread counts; write each without one");
+        return Stream.of(text.split(" ?[,;] ?", -1)).map(count -> (int) Notation.count(count, 1, THREADS_MAX)).distinct().toList();
+    }
+
+    private static long parseRate(final String text) {
+        if ("max".equals(text)) {
+            return 0;
+        }
+        try {
+            return Notation.count(text.replaceFirst(" ?(calls|ops)? ?(/ ?|per )(s|sec|second)$", ""), 1, RATE_MAX);
+        } catch (final IllegalArgumentException ex) {
+            throw new IllegalArgumentException(ex.getMessage() + " (calls per second, or max for no limit)", ex);
+        }
+    }
+
+    /** Every setting that has a value, as a file would give it. */
+    public Map<String, String> settings() {
+        final Map<String, String> settings = new LinkedHashMap<>();
+        settings.put("keys", String.valueOf(keys));
+        settings.put("value.size", valueSizes.toString());
+        settings.put("value.kind", Notation.word(valueKind));
+        settings.put("distribution", Notation.word(distribution));
+        settings.put("mix", mix.toString());
+        if (mix.share(Mix.Operation.SCAN) > 0) {
+            settings.put("scan.rows", String.valueOf(scanRows));
+        }
+        settings.put("threads", threads.stream().map(String::valueOf).collect(Collectors.joining(", ")));
+        if (writers > 0) {
+            settings.put("writers", String.valueOf(writers));
+        }
+        settings.put("rate", rate == 0 ? "max" : rate + "/s");
+        settings.put("duration", Notation.duration(durationNs));
+        settings.put("warmup", Notation.duration(warmUpNs()));
+        if (durability != null) {
+            settings.put("durability", Notation.word(durability));
+        }
+        return settings;
+    }
+
+    /** The name of a built-in workload, or of the file. */
+    public String name() {
+        return name;
+    }
+
+    public int keys() {
+        return keys;
+    }
+
+    public ValueSizes valueSizes() {
+        return valueSizes;
+    }
+
+    /** About how long all keys and values are. */
+    public long stateBytes() {
+        return (long) keys * (ServiceData.KEY_BYTES_MAX + valueSizes.meanBytes());
+    }
+
+    /** Keys and values for one thread. */
+    public ServiceData newData(final long seed) {
+        return new ServiceData(seed, valueSizes, valueKind == ValueKind.JSON);
+    }
+
+    KeyChooser.Distribution distribution() {
+        return distribution;
+    }
+
+    public Mix mix() {
+        return mix;
+    }
+
+    int scanRows() {
+        return scanRows;
+    }
+
+    /** Numbers of threads that run the mix; each number is measured separately. */
+    public List<Integer> threads() {
+        return threads;
+    }
+
+    /** Additional threads that put as fast as they can. */
+    public int writers() {
+        return writers;
+    }
+
+    public boolean hasWrites() {
+        return writers > 0 || mix.share(Mix.Operation.PUT) > 0;
+    }
+
+    /** Calls per second of all threads of the mix together; 0 for a closed loop. */
+    public long rate() {
+        return rate;
+    }
+
+    public long durationNs() {
+        return durationNs;
+    }
+
+    /** The unrecorded time before the duration. */
+    public long warmUpNs() {
+        return warmUpNs != null ? warmUpNs : Math.min(durationNs / 2, DEFAULT_WARM_UP_NS_MAX);
+    }
+
+    /** Null if it is left to Cairn's configuration. */
+    public Durability durability() {
+        return durability;
+    }
+
+    /** Whether a put waits for an fsync, as it does by default. */
+    public boolean isSynced() {
+        return durability == null || durability == Durability.GROUP;
+    }
+}

@@ -1,0 +1,54 @@
+package io.cairn.bench.workload;
+
+import io.cairn.engine.client.KeyValueTable.Row;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Fills an open store with the keys of a workload, and reads them back. */
+public final class WorkloadLoader {
+    private static final int BATCH_ROWS_MAX = 500;
+    /** Well below the longest command that Cairn takes by default. */
+    private static final int BATCH_BYTES_MAX = 512 << 10;
+    private static final int PAGE_BYTES_MAX = 16 << 20;
+
+    private WorkloadLoader() {
+    }
+
+    /** Writes every key once, in batches. */
+    public static void load(final SharedStore store, final Workload workload, final long seed) throws Exception {
+        final ServiceData data = workload.newData(seed);
+        try (SharedStore.Client client = store.newClient()) {
+            final List<Row> rows = new ArrayList<>();
+            int batchBytes = 0;
+            for (int number = 0; number < workload.keys(); number++) {
+                final Row row = new Row(data.key(number).clone(), data.value(number));
+                if (rows.size() == BATCH_ROWS_MAX || !rows.isEmpty() && batchBytes + row.value().length > BATCH_BYTES_MAX) {
+                    client.putAll(rows);
+                    rows.clear();
+                    batchBytes = 0;
+                }
+                rows.add(row);
+                batchBytes += row.value().length;
+            }
+            client.putAll(rows);
+        }
+        store.finishLoad();
+    }
+
+    /** Fills the caches, and checks that scans return full pages and every key. */
+    public static void readAll(final SharedStore store, final Workload workload) throws Exception {
+        final int pageRows = Math.min(BATCH_ROWS_MAX, PAGE_BYTES_MAX / workload.valueSizes().boundBytes());
+        try (SharedStore.Client client = store.newClient()) {
+            List<Row> rows = client.scan(new byte[1], pageRows);
+            long count = rows.size();
+            while (rows.size() == pageRows && count <= workload.keys()) {
+                rows = client.scan(rows.get(pageRows - 1).key(), pageRows);
+                count += rows.size() - 1;
+            }
+            if (count != workload.keys()) {
+                throw new IllegalStateException("a scan found " + count + " keys instead of " + workload.keys());
+            }
+        }
+    }
+}

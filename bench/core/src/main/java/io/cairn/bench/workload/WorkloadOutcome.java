@@ -1,0 +1,108 @@
+package io.cairn.bench.workload;
+
+import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Result;
+import io.cairn.bench.timeline.LatencyTrace;
+import org.HdrHistogram.Histogram;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** What {@link WorkloadRunner} measured with one number of threads. One thread. */
+public final class WorkloadOutcome {
+    /** Field of a result: the processor time of the whole process, divided by the elapsed time. */
+    public static final String CORES = "cores";
+    /** Field of a result at a fixed rate: the median lateness of a thread that slept until its call was due. It is part of the latency. */
+    public static final String TIMER_DELAY = "timerDelayNs";
+    /** Field of a result at a fixed rate: calls that were due but never made. */
+    public static final String UNSENT = "unsent";
+
+    final Map<Mix.Operation, Tally> tallies = new EnumMap<>(Mix.Operation.class);
+    final Tally writerPuts = new Tally();
+    final Histogram timerDelays = new Histogram(2);
+    final List<LatencyTrace> traces = new ArrayList<>();
+    long allocatedBytes;
+    long processorNs;
+    long elapsedNs;
+
+    private final Workload workload;
+    private final int threads;
+    private long durationNs;
+
+    WorkloadOutcome(final Workload workload, final int threads) {
+        this.workload = workload;
+        this.threads = threads;
+        durationNs = workload.durationNs();
+        workload.mix().operations().forEach(operation -> tallies.put(operation, new Tally()));
+    }
+
+    /** Adds the figures of another run of the same workload, and returns this. */
+    public WorkloadOutcome add(final WorkloadOutcome other) {
+        tallies.forEach((operation, tally) -> tally.add(other.tallies.get(operation)));
+        writerPuts.add(other.writerPuts);
+        timerDelays.add(other.timerDelays);
+        allocatedBytes += other.allocatedBytes;
+        processorNs += other.processorNs;
+        elapsedNs += other.elapsedNs;
+        durationNs += other.durationNs;
+        return this;
+    }
+
+    /** Latency over time, one trace for each thread of the mix. */
+    public List<LatencyTrace> traces() {
+        return traces;
+    }
+
+    /** See {@link #CORES}. */
+    public double cores() {
+        return (double) processorNs / Math.max(1, elapsedNs);
+    }
+
+    /**
+     * All calls of the mix together, without those of the writers.
+     *
+     * @param mode   of the result.
+     * @param fields to add to the result.
+     */
+    public Result total(final String mode, final Map<String, Object> fields) {
+        final Tally total = new Tally();
+        tallies.values().forEach(total::add);
+        return result(tallies.size() == 1 ? name(workload.mix().operations().get(0)) : "all", mode, 1, total, fields);
+    }
+
+    /** One result for each operation of the mix, then one for the writers, if there are any. The parameters are those of {@link #total}. */
+    public List<Result> byOperation(final String mode, final Map<String, Object> fields) {
+        final List<Result> results = new ArrayList<>();
+        tallies.forEach((operation, tally) -> results.add(result(name(operation), mode, workload.mix().share(operation), tally, fields)));
+        if (workload.writers() > 0) {
+            results.add(result(tallies.containsKey(Mix.Operation.PUT) ? "put of the writers" : "put", mode, 0, writerPuts, fields));
+        }
+        return results;
+    }
+
+    private String name(final Mix.Operation operation) {
+        return operation == Mix.Operation.SCAN ? "scan of " + workload.scanRows() : Notation.word(operation);
+    }
+
+    private Result result(final String operation, final String mode, final double shareOfRate, final Tally tally, final Map<String, Object> fields) {
+        final boolean isPaced = workload.rate() * shareOfRate > 0;
+        final Map<String, Object> more = new LinkedHashMap<>(fields);
+        more.put("threads", threads);
+        more.put(CORES, cores());
+        if (isPaced) {
+            more.put(TIMER_DELAY, timerDelays.getValueAtPercentile(50));
+            more.put(UNSENT, tally.unsent);
+        }
+        // The runner allocates the values of puts, so only a workload without them tells what the store allocates.
+        final Double allocated = workload.hasWrites() ? null : Double.valueOf((double) allocatedBytes / Math.max(1, calls()));
+        final Long rate = isPaced ? Long.valueOf(Math.round(workload.rate() * shareOfRate)) : null;
+        return new Result(operation, mode, rate, tally.completed * 1e9 / durationNs, tally.completed, Latency.of(tally.latencies), allocated, more);
+    }
+
+    private long calls() {
+        return tallies.values().stream().mapToLong(tally -> tally.latencies.getTotalCount() - tally.unsent).sum();
+    }
+}

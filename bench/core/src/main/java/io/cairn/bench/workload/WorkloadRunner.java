@@ -1,0 +1,308 @@
+package io.cairn.bench.workload;
+
+import com.sun.management.OperatingSystemMXBean;
+import com.sun.management.ThreadMXBean;
+import io.cairn.bench.load.KeyChooser;
+import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.timeline.LatencyTrace;
+import io.cairn.engine.client.KeyValueTable.Row;
+import org.HdrHistogram.Histogram;
+import org.agrona.concurrent.NanoClock;
+import org.agrona.concurrent.SystemNanoClock;
+
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Runs a workload once: threads that call a loaded store, and time and check every call. They go from the warm-up into the measurement without a
+ * pause.
+ *
+ * <p>Without a rate, each thread calls in a closed loop. With one, call {@code i} is due at {@code start + i / rate} on thread {@code i % threads},
+ * and its latency counts from then, so a stall is charged to every call that was due during it. Threads sleep until a call is due: spinning would
+ * take cores from the store and hide its processor time.
+ */
+public final class WorkloadRunner {
+    /** How long after the end a thread still makes overdue calls. */
+    static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long TIMEOUT_SECONDS = 120;
+    /** A sleeping thread notices the failure of another within this time. */
+    private static final long SLEEP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int UNSENT_STEPS_MAX = 10_000;
+    private static final Mix PUTS = Mix.parse("put");
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    private static final OperatingSystemMXBean SYSTEM = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+
+    private final SharedStore store;
+    private final Workload workload;
+    private final int threads;
+    private final NanoClock clock;
+    private final LongConsumer sleep;
+    private final Function<SplittableRandom, IntSupplier> choosers;
+    private final CountDownLatch ready;
+    private final CountDownLatch started = new CountDownLatch(1);
+    private final AtomicReference<Throwable> failure = new AtomicReference<>();
+    /** Written before {@link #started} opens. */
+    private long startNs;
+    private long endNs;
+    /** Written by the first caller after its warm-up, and read after it has ended. */
+    private long sampledNs;
+    private long processorBeforeNs;
+
+    WorkloadRunner(final SharedStore store, final Workload workload, final int threads, final NanoClock clock, final LongConsumer sleep) {
+        this.store = store;
+        this.workload = workload;
+        this.threads = threads;
+        this.clock = clock;
+        this.sleep = sleep;
+        choosers = KeyChooser.perThread(workload.distribution(), workload.keys());
+        ready = new CountDownLatch(threads + workload.writers());
+    }
+
+    /**
+     * Runs the warm-up and the measurement.
+     *
+     * @param threads that run the mix.
+     * @param seeds   gives each thread its random numbers.
+     * @throws IllegalStateException if a call fails, gives a wrong answer or does not return.
+     */
+    public static WorkloadOutcome run(final SharedStore store, final Workload workload, final int threads, final SplittableRandom seeds)
+        throws InterruptedException {
+        return new WorkloadRunner(store, workload, threads, SystemNanoClock.INSTANCE, LockSupport::parkNanos).run(seeds);
+    }
+
+    WorkloadOutcome run(final SplittableRandom seeds) throws InterruptedException {
+        final Caller[] callers = new Caller[threads + workload.writers()];
+        final List<Thread> running = new ArrayList<>();
+        try {
+            for (int i = 0; i < callers.length; i++) {
+                final int index = i;
+                final long seed = seeds.nextLong();
+                final Thread thread = new Thread(() -> callers[index] = call(index, seed), "workload-caller-" + i);
+                thread.setDaemon(true);
+                thread.start();
+                running.add(thread);
+            }
+            if (!ready.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                failure.compareAndSet(null, new TimeoutException("a thread was not ready within " + TIMEOUT_SECONDS + " s"));
+            }
+            sampleProcessor();
+            startNs = clock.nanoTime() + workload.warmUpNs();
+            endNs = startNs + workload.durationNs();
+            started.countDown();
+            join(running, workload.warmUpNs() + workload.durationNs());
+        } catch (final InterruptedException | OutOfMemoryError ex) {
+            // The store is closed next, so the callers must have left it.
+            failure.compareAndSet(null, ex);
+            started.countDown();
+            join(running, 0);
+            throw ex;
+        }
+        if (failure.get() != null) {
+            throw new IllegalStateException("a call failed: " + failure.get(), failure.get());
+        }
+        final long processorNs = SYSTEM.getProcessCpuTime() - processorBeforeNs;
+        final long elapsedNs = clock.nanoTime() - sampledNs;
+        final WorkloadOutcome outcome = new WorkloadOutcome(workload, threads);
+        outcome.processorNs = processorNs;
+        outcome.elapsedNs = elapsedNs;
+        Stream.of(callers).forEach(caller -> caller.addTo(outcome));
+        return outcome;
+    }
+
+    private void join(final List<Thread> running, final long expectedNs) throws InterruptedException {
+        final long deadlineNs = System.nanoTime() + expectedNs + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        for (final Thread thread : running) {
+            TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNs - System.nanoTime());
+            if (thread.isAlive()) {
+                final IllegalStateException timeout = new IllegalStateException("a call did not return within " + TIMEOUT_SECONDS + " s");
+                failure.compareAndSet(null, timeout);
+                throw timeout;
+            }
+        }
+    }
+
+    /** The body of a thread. Returns null after a failure. */
+    private Caller call(final int index, final long seed) {
+        try (SharedStore.Client client = store.newClient()) {
+            final Caller caller = new Caller(index, seed, client);
+            ready.countDown();
+            // The starting thread's own wait is bounded, and it opens the latch in any case.
+            started.await();
+            if (failure.get() == null) {
+                caller.run();
+            }
+            return caller;
+        } catch (final Exception | Error ex) {
+            failure.compareAndSet(null, ex);
+            ready.countDown();
+            return null;
+        }
+    }
+
+    private void sampleProcessor() {
+        processorBeforeNs = SYSTEM.getProcessCpuTime();
+        sampledNs = clock.nanoTime();
+    }
+
+    /** Created and owned by its thread. */
+    private final class Caller {
+        private final int index;
+        private final boolean isWriter;
+        private final Mix mix;
+        private final SharedStore.Client client;
+        private final SplittableRandom random;
+        private final ServiceData data;
+        private final IntSupplier chooser;
+        private final Tally[] tallies = new Tally[Mix.Operation.values().length];
+        private final Histogram timerDelays = new Histogram(LatencyRecorder.HIGHEST_NS, 2);
+        private final LatencyTrace trace = new LatencyTrace();
+        private long allocatedBytes;
+        // The next call.
+        private Mix.Operation operation;
+        private int number;
+        private byte[] key;
+        private byte[] value;
+
+        Caller(final int index, final long seed, final SharedStore.Client client) {
+            this.index = index;
+            this.client = client;
+            isWriter = index >= threads;
+            mix = isWriter ? PUTS : workload.mix();
+            random = new SplittableRandom(seed);
+            data = workload.newData(random.nextLong());
+            chooser = choosers.apply(random);
+            mix.operations().forEach(each -> tallies[each.ordinal()] = new Tally());
+        }
+
+        void run() throws Exception {
+            final boolean isPaced = workload.rate() > 0 && !isWriter;
+            if (isPaced) {
+                // The measurement has a schedule of its own, so it does not inherit the backlog of a cold JVM.
+                callOnSchedule(startNs - workload.warmUpNs(), workload.warmUpNs(), startNs);
+            } else if (workload.warmUpNs() > 0) {
+                callUntil(startNs);
+            }
+            if (index == 0) {
+                sampleProcessor();
+            }
+            final long before = THREADS.getCurrentThreadAllocatedBytes();
+            if (isPaced) {
+                recordUnsent(callOnSchedule(startNs, workload.durationNs(), endNs + CATCH_UP_NS));
+                sleepUntil(endNs);
+            } else {
+                callUntil(endNs);
+            }
+            allocatedBytes = THREADS.getCurrentThreadAllocatedBytes() - before;
+        }
+
+        private void callUntil(final long deadlineNs) throws Exception {
+            long nowNs;
+            do {
+                prepare();
+                final long beforeNs = clock.nanoTime();
+                nowNs = execute();
+                if (nowNs - startNs >= 0) {
+                    record(beforeNs, nowNs);
+                }
+            } while (nowNs - deadlineNs < 0 && failure.get() == null);
+        }
+
+        /** Makes this thread's calls of a phase, but begins none after the deadline. Returns the number of its first call that was not made. */
+        private long callOnSchedule(final long originNs, final long lengthNs, final long deadlineNs) throws Exception {
+            long call = index;
+            for (long nowNs = originNs; offsetNs(call) < lengthNs && nowNs - deadlineNs < 0; call += threads) {
+                final long dueNs = originNs + offsetNs(call);
+                prepare();
+                final long delayNs = sleepUntil(dueNs);
+                if (failure.get() != null) {
+                    break;
+                }
+                nowNs = execute();
+                if (dueNs - startNs >= 0) {
+                    record(dueNs, nowNs);
+                    if (delayNs >= 0) {
+                        timerDelays.recordValue(Math.min(delayNs, LatencyRecorder.HIGHEST_NS));
+                    }
+                }
+            }
+            return call;
+        }
+
+        private long offsetNs(final long call) {
+            return (long) (call * 1e9 / workload.rate());
+        }
+
+        /** Returns by how much the thread overslept, or a negative number if it did not sleep until then. */
+        private long sleepUntil(final long timeNs) {
+            long earlyNs = timeNs - clock.nanoTime();
+            if (earlyNs <= 0) {
+                return -1;
+            }
+            while (earlyNs > 0 && failure.get() == null) {
+                sleep.accept(Math.min(earlyNs, SLEEP_NS_MAX));
+                earlyNs = timeNs - clock.nanoTime();
+            }
+            return -earlyNs;
+        }
+
+        /** Calls that were never made count with the time they have waited. Leaving them out would flatter an overloaded store. */
+        private void recordUnsent(final long firstCall) {
+            final long nowNs = clock.nanoTime();
+            final long calls = (long) Math.ceil((double) workload.durationNs() * workload.rate() / 1e9);
+            final long unsent = failure.get() != null ? 0 : (calls - firstCall + threads - 1) / threads;
+            final long step = 1 + unsent / UNSENT_STEPS_MAX;
+            for (long i = 0; i < unsent; i += step) {
+                final long waitNs = Math.max(0, nowNs - startNs - offsetNs(firstCall + i * threads));
+                tallies[mix.draw(random).ordinal()].recordUnsent(waitNs, Math.min(step, unsent - i));
+            }
+        }
+
+        private void prepare() {
+            number = chooser.getAsInt();
+            key = data.key(number);
+            operation = mix.draw(random);
+            value = operation == Mix.Operation.PUT ? data.value(number) : null;
+        }
+
+        /** Returns the time of the answer. */
+        private long execute() throws Exception {
+            if (operation == Mix.Operation.PUT) {
+                client.put(key, value);
+            } else if (operation == Mix.Operation.SCAN) {
+                final List<Row> rows = client.scan(key, workload.scanRows());
+                data.check(number, rows.isEmpty() ? null : rows.get(0).value());
+            } else {
+                data.check(number, client.get(key));
+            }
+            return clock.nanoTime();
+        }
+
+        private void record(final long fromNs, final long toNs) {
+            tallies[operation.ordinal()].record(toNs - fromNs, toNs - endNs < 0);
+            trace.record(fromNs, toNs);
+        }
+
+        void addTo(final WorkloadOutcome outcome) {
+            if (isWriter) {
+                outcome.writerPuts.add(tallies[Mix.Operation.PUT.ordinal()]);
+            } else {
+                outcome.tallies.forEach((each, tally) -> tally.add(tallies[each.ordinal()]));
+                outcome.timerDelays.add(timerDelays);
+                outcome.traces.add(trace);
+                outcome.allocatedBytes += allocatedBytes;
+            }
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package io.cairn.bench.workload;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+final class WorkloadFileTest {
+    private static final String TEXT = """
+        # Orders, café included.
+        keys = 5000
+        value.size = 100 90%, 1024-4096 10%
+        value.kind = json
+        distribution = zipfian
+        mix = get 89.5%, scan 0.5%, put 10%
+        scan.rows = 20
+        threads = 1, 16
+        writers = 2
+        rate = 4000/s
+        duration = 2min
+        warmup = 1500ms
+        durability = os
+        """;
+
+    @TempDir
+    Path directory;
+
+    private static String text(final Workload workload) {
+        return workload.settings().entrySet().stream().map(entry -> entry.getKey() + " = " + entry.getValue() + '\n').collect(Collectors.joining());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UTF-8, false, 0", "UTF-8, true, 1", "UTF-16LE, true, 1", "UTF-16BE, true, 2"})
+    void shouldReadEverySettingHoweverTheFileWasSaved(final String charset, final boolean isMarked, final int lineEnd) throws IOException {
+        final String saved = (isMarked ? "\uFEFF" : "") + TEXT.replace("\n", List.of("\n", "\r\n", "\r").get(lineEnd));
+        final Path file = Files.writeString(directory.resolve("orders"), saved, Charset.forName(charset));
+
+        assertEquals(TEXT.substring(TEXT.indexOf("keys")), text(WorkloadFile.read(file.toString())));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "Keys: 1.5M  # in all|keys|1500000",
+        "keys = 1,000,000|keys|1000000",
+        "keys\u00A0=\t2 000|keys|2000",
+        "VALUE_SIZE = \"4 KiB\"|value.size|4096",
+        "valueSize = 25% 1k to 2k; 75% 100 bytes|value.size|1024-2048 25%, 100 75%",
+        "rate = 40k calls/s|rate|40000/s",
+        "rate = MAX // closed loop|rate|max",
+        "duration = 1.5 min|duration|90s",
+        "warm-up = 0|warmup|0s",
+        "threads = 4,16|threads|4, 16"
+    })
+    void shouldReadValuesAsPeopleWriteThem(final String line, final String key, final String expected) {
+        assertEquals(expected, WorkloadFile.parse("w", "mix = 50 % gets, 50 % puts\n" + line).settings().get(key));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "treads = 4|unknown key; the keys are keys, value.size",
+        "threads 4|expected key = value",
+        "Scan.Rows = 5|already set in line 1",
+        "threads =|expected a whole number",
+        "threads = 0|between 1 and 1,024",
+        "threads = 1,024|a comma separates thread counts",
+        "threads = 2.5|expected a whole number",
+        "keys = 1.000|decimals or thousands",
+        "keys = 1,5m|expected a whole number",
+        "keys = 1GB|expected a whole number",
+        "keys = 999999999999999999m|between 1 and",
+        "rate = 100/min|calls per second",
+        "rate = 0|max for no limit",
+        "duration = 120|a time with its unit",
+        "duration = 2m|2min",
+        "duration = 25h|between 1ms and 24h",
+        "value.size = 4|between 8 B and",
+        "value.size = 100,200|without commas",
+        "value.size = 100, 200|give each item a percentage",
+        "value.size = 16-64k|give both ends of the range a unit",
+        "value.size = 200-100|smaller size",
+        "mix = put 50%|add up to 50%",
+        "mix = get 50%, get 50%|named twice",
+        "mix = get 50%, delete 50%|expected get, scan or put",
+        "durability = fsync|group"
+    })
+    void shouldNameTheLineAndTheCause(final String line, final String words) {
+        final String message = assertThrows(IllegalArgumentException.class, () -> WorkloadFile.parse("w", "scan.rows = 9\n\n" + line)).getMessage();
+
+        assertTrue(message.startsWith("w, line 3: '" + line + "': ") && message.contains(words), message);
+    }
+
+    @Test
+    void shouldRefuseWhatIsNoWorkload() throws IOException {
+        assertRefused(Files.writeString(directory.resolve("empty"), "# nothing\n"), "has no mix");
+        assertRefused(Files.writeString(directory.resolve("latin"), TEXT, StandardCharsets.ISO_8859_1), "line 1 is not valid UTF-8");
+        assertRefused(directory, "is a directory");
+        assertRefused(directory.resolve("tail"), "neither a file nor a built-in workload");
+    }
+
+    private static void assertRefused(final Path file, final String words) {
+        final String message = assertThrows(IllegalArgumentException.class, () -> WorkloadFile.read(file.toString())).getMessage();
+        assertTrue(message.startsWith(file.toString()) && message.contains(words), message);
+    }
+
+    @Test
+    void shouldGiveEveryBuiltInWorkloadTheDataOfTheServiceWorkload() {
+        for (final String name : WorkloadFile.BUILT_IN) {
+            final Workload workload = WorkloadFile.read(name);
+            assertEquals(ValueSizes.SERVICE.toString(), workload.valueSizes().toString(), name);
+            assertEquals(text(workload), text(WorkloadFile.parse(name, text(workload))));
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package io.cairn.bench.workload;
+
+import io.cairn.bench.report.Result;
+import io.cairn.engine.client.KeyValueTable.Row;
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongUnaryOperator;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** One calling thread in virtual time, unless a test says otherwise. */
+final class WorkloadRunnerTest {
+    private static final long MS = 1_000_000;
+
+    private final AtomicLong nowNs = new AtomicLong();
+    private final AtomicLong calls = new AtomicLong();
+    private final MapStore store = new MapStore();
+    /** How long each call takes, by its number. */
+    private LongUnaryOperator serviceNs = call -> 0;
+
+    private final class MapStore implements SharedStore, SharedStore.Client {
+        final ConcurrentSkipListMap<byte[], byte[]> rows = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+
+        @Override
+        public byte[] get(final byte[] key) {
+            nowNs.addAndGet(serviceNs.applyAsLong(calls.getAndIncrement()));
+            return rows.get(key);
+        }
+
+        @Override
+        public void put(final byte[] key, final byte[] value) {
+            get(key);
+            rows.put(key.clone(), value);
+        }
+
+        @Override
+        public void putAll(final List<Row> batch) {
+            batch.forEach(row -> rows.put(row.key(), row.value()));
+        }
+
+        @Override
+        public void deleteAll(final List<byte[]> keys) {
+            keys.forEach(rows::remove);
+        }
+
+        @Override
+        public List<Row> scan(final byte[] from, final int rowsMax) {
+            return rows.tailMap(from).entrySet().stream().limit(rowsMax).map(row -> new Row(row.getKey(), row.getValue())).toList();
+        }
+
+        @Override
+        public String configuration() {
+            return "a map";
+        }
+
+        @Override
+        public void open(final Path directory, final boolean isSynced) {
+        }
+
+        @Override
+        public Client newClient() {
+            return this;
+        }
+
+        @Override
+        public void close() {
+        }
+    }
+
+    private Workload loaded(final String text) throws Exception {
+        final Workload workload = WorkloadFile.parse("test", "keys = 600\n" + text);
+        WorkloadLoader.load(store, workload, 1);
+        WorkloadLoader.readAll(store, workload);
+        return workload;
+    }
+
+    private WorkloadOutcome run(final String text) throws Exception {
+        return new WorkloadRunner(store, loaded(text), 1, nowNs::get, nowNs::addAndGet).run(new SplittableRandom(1));
+    }
+
+    @Test
+    void shouldChargeAStallToEveryCallThatWasDueDuringIt() throws Exception {
+        serviceNs = call -> call == 300 ? 200 * MS : 0;
+
+        final Result result = run("mix = get\nrate = 1000\nduration = 1s\nwarmup = 0").total("", Map.of());
+
+        assertEquals(1_000, result.count());
+        assertEquals(0, result.latency().p50());
+        assertEquals(100 * MS, result.latency().p90(), 2 * MS);
+        assertEquals(200 * MS, result.latency().max(), MS);
+    }
+
+    @Test
+    void shouldNotCarryTheBacklogOfTheWarmUpIntoTheMeasurement() throws Exception {
+        serviceNs = call -> nowNs.get() < 100 * MS ? 10 * MS : 0;
+
+        final Result result = run("mix = put\nrate = 1000\nduration = 1s\nwarmup = 100ms").total("", Map.of());
+
+        assertEquals(1_000, result.count());
+        assertEquals(0, result.latency().max());
+    }
+
+    @Test
+    void shouldEndAndCountTheCallsNeverMadeWhenTheStoreCannotKeepUp() throws Exception {
+        serviceNs = call -> 10 * MS;
+
+        final Result result = run("mix = get 50%, put 50%\nrate = 1000\nduration = 1s\nwarmup = 0").total("", Map.of());
+
+        assertEquals(1_000 * MS + WorkloadRunner.CATCH_UP_NS, nowNs.get());
+        assertEquals(100, result.achievedRate(), 1);
+        assertEquals(1_000 - calls.get(), result.more().get(WorkloadOutcome.UNSENT));
+        assertTrue(result.latency().p50() > 1_000 * MS, "most calls were never made, and waited for over a second");
+    }
+
+    @Test
+    void shouldDrawOperationsByTheirShares() throws Exception {
+        final List<Result> results =
+            run("mix = get 70%, scan 10%, put 20%\nscan.rows = 2\nvalue.kind = json\nrate = 2000\nduration = 1s").byOperation("", Map.of());
+
+        assertEquals(List.of("get", "scan of 2", "put"), results.stream().map(Result::operation).toList());
+        results.forEach(result -> assertEquals(result.rate(), result.count(), 60));
+    }
+
+    @Test
+    void shouldTimeAClosedLoopFromTheStartOfEachCall() throws Exception {
+        serviceNs = call -> MS;
+
+        final Result result = run("mix = put\nvalue.size = 8\nduration = 1s").total("", Map.of());
+
+        assertEquals(1_000, result.achievedRate(), 1);
+        assertEquals(MS, result.latency().max(), MS / 100);
+    }
+
+    @Test
+    void shouldShareTheRateAmongRealThreads() throws Exception {
+        WorkloadRunner.run(store, loaded("mix = get\nrate = 1000\nduration = 3ms\nwarmup = 0"), 4, new SplittableRandom(1));
+
+        assertEquals(3, calls.get());
+    }
+
+    @Test
+    void shouldStopAllRealThreadsAtTheFirstWrongAnswer() throws Exception {
+        final Workload workload = loaded("mix = get\nrate = 1\nduration = 1h\nwarmup = 0");
+        store.rows.clear();
+
+        final Exception failure = assertThrows(IllegalStateException.class, () -> WorkloadRunner.run(store, workload, 4, new SplittableRandom(1)));
+
+        assertTrue(failure.getMessage().contains("is missing"), failure.getMessage());
+    }
+}

@@ -1,0 +1,174 @@
+package io.cairn.bench.peers.cli;
+
+import io.cairn.bench.cli.BenchException;
+import io.cairn.bench.cli.Converters;
+import io.cairn.bench.cli.DataDirectory;
+import io.cairn.bench.cli.DataOptions;
+import io.cairn.bench.cli.Failures;
+import io.cairn.bench.cli.Floors;
+import io.cairn.bench.cli.OutputOptions;
+import io.cairn.bench.cli.Progress;
+import io.cairn.bench.peers.Peer;
+import io.cairn.bench.peers.PeersPlan;
+import io.cairn.bench.peers.PeersRun;
+import io.cairn.bench.peers.service.WorkloadPeer;
+import io.cairn.bench.report.Document;
+import io.cairn.bench.workload.SharedStore;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadFile;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** {@code cairn-bench run}: a workload file on Cairn and its peers, in turns. */
+@Command(
+    name = "run",
+    description = {
+        "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.",
+        "The stores take turns. At a fixed rate each call is timed from when it was due. The report has medians and ranges, processor time, and "
+            + "latency over time."
+    },
+    footer = {
+        "",
+        "A workload file has one setting a line. Only mix is required:",
+        "  keys = 1m                            # loaded before each turn",
+        "  value.size = 100 90%%, 1k-4k 10%%      # one size, a range, or several with shares",
+        "  value.kind = random                  # or json",
+        "  distribution = uniform               # or zipfian, sequential",
+        "  mix = get 90%%, put 9%%, scan 1%%",
+        "  scan.rows = 50",
+        "  threads = 16                         # or several counts, such as 1, 16",
+        "  writers = 0                          # more threads, which put as fast as they can",
+        "  rate = 4000/s                        # of all threads together, or max",
+        "  duration = 2min",
+        "  warmup = 10s",
+        "  durability = group                   # or os, interval"
+    })
+final class RunCommand implements Callable<Integer> {
+    private static final int RUNS_MAX = 100;
+    private static final long SEED = 1;
+    /** Each of these keys has an option of the same name. */
+    private static final List<String> OVERRIDES = List.of("keys", "threads", "rate", "duration", "warmup", "durability");
+
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(arity = "0..1", paramLabel = "WORKLOAD", description = "A workload file, or the name of a built-in one.")
+    private String workloadName;
+
+    @Option(names = "--list", description = "List the built-in workloads.")
+    private boolean isList;
+
+    @Option(names = "--print", description = "Print the workload as a file, with its defaults and the options applied, and measure nothing.")
+    private boolean isPrint;
+
+    @Option(names = "--keys", paramLabel = "N", description = "Override the workload's number of keys.")
+    private String keys;
+
+    @Option(names = "--threads", paramLabel = "N,...", description = "Override its threads.")
+    private String threads;
+
+    @Option(names = "--rate", paramLabel = "N", description = "Override its calls per second; max for no limit.")
+    private String rate;
+
+    @Option(names = "--duration", paramLabel = "TIME", description = "Override its recorded time in each turn.")
+    private String duration;
+
+    @Option(names = "--warmup", paramLabel = "TIME", description = "Override its unrecorded time in each turn.")
+    private String warmUp;
+
+    @Option(names = "--durability", paramLabel = "LEVEL", description = "Override its durability: group, os or interval.")
+    private String durability;
+
+    @Option(names = "--runs", paramLabel = "N", defaultValue = "3", converter = Converters.Count.class,
+        description = "Recorded turns of each store; the report gives median, lowest and highest (default: ${DEFAULT-VALUE}).")
+    private long runs;
+
+    @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
+    private Path dataDirectory;
+
+    @Mixin
+    private RunStores selection;
+
+    @Mixin
+    private OutputOptions output;
+
+    private final Progress progress = new Progress();
+
+    @Override
+    public Integer call() {
+        final CommandLine commandLine = spec.commandLine();
+        if (isList) {
+            return print(WorkloadFile.BUILT_IN.stream().map(name -> String.format("%-15s%s", name, WorkloadFile.summary(name))));
+        }
+        DataOptions.require(commandLine, workloadName != null, "give a workload file, or one of " + String.join(", ", WorkloadFile.BUILT_IN));
+        DataOptions.require(commandLine, runs <= RUNS_MAX, "--runs " + runs + " is more than " + RUNS_MAX);
+        DataOptions.require(commandLine, output.hgrm == null, "--hgrm: this command keeps no distributions, --json has the curves");
+        selection.check(commandLine);
+        final Workload given = overridden(WorkloadFile.read(workloadName));
+        if (isPrint) {
+            return print(given.settings().entrySet().stream().map(setting -> setting.getKey() + " = " + setting.getValue()));
+        }
+        final Workload workload = selection.withDurability(given);
+        final Map<String, SharedStore> stores = selection.stores(workload);
+        output.check();
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            return measure(workload, stores, directory);
+        } catch (final IOException ex) {
+            throw new BenchException("the workload cannot be run: " + Failures.reason(ex), ex);
+        }
+    }
+
+    private Integer print(final Stream<String> lines) {
+        lines.forEach(spec.commandLine().getOut()::println);
+        spec.commandLine().getOut().flush();
+        return 0;
+    }
+
+    private Workload overridden(final Workload read) {
+        final List<String> values = Arrays.asList(keys, threads, rate, duration, warmUp, durability);
+        Workload workload = read;
+        for (int i = 0; i < OVERRIDES.size(); i++) {
+            try {
+                workload = workload.with(OVERRIDES.get(i), values.get(i));
+            } catch (final IllegalArgumentException ex) {
+                throw new CommandLine.ParameterException(spec.commandLine(), "--" + OVERRIDES.get(i) + ' ' + values.get(i) + ": " + ex.getMessage());
+            }
+        }
+        return workload;
+    }
+
+    private Integer measure(final Workload workload, final Map<String, SharedStore> stores, final DataDirectory directory) throws IOException {
+        final Path place = directory.scratch("run-bench");
+        try (Floors floors = new Floors(directory.path(), Math.min(workload.valueSizes().meanBytes(), 4_096))) {
+            final List<Peer> peers = new ArrayList<>();
+            stores.forEach((name, store) -> peers.add(new WorkloadPeer(name, store, workload, (label, outcome) -> { })));
+            final PeersRun run = new PeersRun(PeersPlan.of(workload.keys(), (int) runs, SEED), place, progress::say, floors::measureSlice);
+            run.run(peers, List.of(workload.isSynced()));
+            progress.done();
+            if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
+                final Document document = new RunReport(workload, peers, run).document(selection.profileName(workload), directory, floors.results());
+                output.write(spec.commandLine().getOut(), document, Map.of());
+            }
+            if (!run.passedOver().isEmpty()) {
+                throw new BenchException(run.passedOver().entrySet().stream().map(failed -> failed.getKey() + " failed: " + failed.getValue())
+                    .collect(Collectors.joining("; ")));
+            }
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.cairn.bench.peers.cli;
+
+import io.cairn.bench.cli.BenchException;
+import io.cairn.bench.cli.DataOptions;
+import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.peers.service.WorkloadPeer;
+import io.cairn.bench.workload.RemoteCairn;
+import io.cairn.bench.workload.SharedCairn;
+import io.cairn.bench.workload.SharedStore;
+import io.cairn.bench.workload.Workload;
+import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.client.SharedSecret;
+import io.cairn.engine.config.ConfigKey;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.ConfigurationBuilder;
+import io.cairn.engine.config.Durability;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ThreadingMode;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The options of {@code cairn-bench run} that select and configure the stores. */
+final class RunStores {
+    private static final String CAIRN = "cairn";
+    private static final String PROFILE = "profile";
+    private static final List<String> EMBEDDED_OPTIONS = List.of("--durability", "--profile", "--config", "--set", "--variant");
+    /** A variant's text also names its directory. */
+    private static final Pattern VARIANT = Pattern.compile("[\\w.-]+=[\\w.%-]+(,[\\w.-]+=[\\w.%-]+)*");
+
+    @Option(names = "--peers", paramLabel = "NAME", split = ",", description = "Products that take turns with Cairn: rocksdb, lmdb (default: none).")
+    private List<String> products = new ArrayList<>();
+
+    @Option(names = "--profile", paramLabel = "NAME", description = "Cairn's profile: balanced (default), low-latency, throughput, durable, small.")
+    private String profile;
+
+    @Option(names = "--config", paramLabel = "FILE", description = "Properties file on top of the profile, such as one that tune wrote.")
+    private Path config;
+
+    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Override a key of Cairn's configuration; may be repeated.")
+    private Map<String, String> overrides = new LinkedHashMap<>();
+
+    @Option(names = "--variant", paramLabel = "KEY=VALUE,...",
+        description = "One more Cairn that takes turns and differs in these keys, such as threading.mode=shared or profile=low-latency; "
+            + "may be repeated.")
+    private List<String> variants = new ArrayList<>();
+
+    @Option(names = "--cluster", paramLabel = "HOST:PORT,...",
+        description = "Use this running cluster instead of an embedded Cairn. The run creates a table, touches no other, and drops it at the end.")
+    private String cluster;
+
+    @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
+    private Path secretFile;
+
+    boolean isRemote() {
+        return cluster != null;
+    }
+
+    /** Refuses options that contradict each other or would be ignored. */
+    void check(final CommandLine commandLine) {
+        for (final String product : products) {
+            DataOptions.require(commandLine, WorkloadPeer.PRODUCTS.contains(product),
+                "--peers " + product + ": there are " + String.join(", ", WorkloadPeer.PRODUCTS));
+        }
+        for (final String option : EMBEDDED_OPTIONS) {
+            DataOptions.require(commandLine, !isRemote() || !commandLine.getParseResult().hasMatchedOption(option),
+                option + " is for an embedded Cairn: a cluster has its own settings");
+        }
+        DataOptions.require(commandLine, isRemote() || secretFile == null, "--secret-file is for a cluster: name it with --cluster");
+        for (final String variant : variants) {
+            DataOptions.require(commandLine, VARIANT.matcher(variant).matches(), "--variant " + variant + ": write it like threading.mode=shared");
+        }
+        for (final String key : PeerSuites.FIXED_KEYS) {
+            DataOptions.require(commandLine, !overrides.containsKey(key) && variants.stream().noneMatch(variant -> keys(variant).containsKey(key)),
+                key + " must be the same for every store: use " + ("durability".equals(key) ? "--durability" : "--data-dir"));
+        }
+    }
+
+    private static Map<String, String> keys(final String variant) {
+        final Map<String, String> keys = new LinkedHashMap<>();
+        Stream.of(variant.split(",")).map(pair -> pair.split("=")).forEach(pair -> keys.put(pair[0], pair[1]));
+        return keys;
+    }
+
+    /** The workload with the durability of Cairn's configuration, unless it has its own. */
+    Workload withDurability(final Workload workload) {
+        return workload.with("durability", configuration(settings(workload, Map.of())).text(ConfigKeys.DURABILITY));
+    }
+
+    /** The profile of the first Cairn; null for a cluster. */
+    String profileName(final Workload workload) {
+        return isRemote() ? null : configuration(settings(workload, Map.of())).profileName();
+    }
+
+    private EngineSettings settings(final Workload workload, final Map<String, String> variant) {
+        final Map<String, String> keys = new LinkedHashMap<>(overrides);
+        keys.putAll(variant);
+        final String ownProfile = keys.remove(PROFILE);
+        return new EngineSettings(ownProfile != null ? ownProfile : profile, workload.durability(), null, keys, config);
+    }
+
+    /** Refuses invalid settings before any time is spent. */
+    private static EffectiveConfiguration configuration(final EngineSettings settings) {
+        final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(settings.profile()).file(settings.file());
+        settings.overrides().forEach(builder::set);
+        if (settings.durability() != null) {
+            builder.set(ConfigKeys.DURABILITY, settings.durability());
+        }
+        final EffectiveConfiguration configuration = builder.conclude();
+        if (configuration.choice(ConfigKeys.THREADING_MODE, ThreadingMode.class) == ThreadingMode.INVOKER) {
+            throw new BenchException("threading.mode=invoker serves a single thread: use callers");
+        }
+        return configuration;
+    }
+
+    /** The stores by name, in the order of their turns. None is open. */
+    Map<String, SharedStore> stores(final Workload workload) {
+        final Map<String, SharedStore> stores = new LinkedHashMap<>();
+        if (isRemote()) {
+            // Reports a malformed address or an unreadable secret now.
+            clientContext();
+            stores.put(CAIRN, new RemoteCairn(this::clientContext));
+        } else {
+            stores.put(CAIRN, embedded(settings(workload, Map.of())));
+            variants.forEach(variant -> stores.put(CAIRN + ':' + variant.replace(',', '+'), embedded(settings(workload, keys(variant)))));
+        }
+        if (!products.isEmpty() && workload.durability() == Durability.INTERVAL) {
+            throw new BenchException("durability interval has no counterpart in the peers: use os or group");
+        }
+        if (products.contains("rocksdb")) {
+            PeersCommand.requireLibrary();
+        }
+        products.forEach(product -> stores.put(product, WorkloadPeer.product(product, workload)));
+        return stores;
+    }
+
+    private static SharedStore embedded(final EngineSettings settings) {
+        final EffectiveConfiguration configuration = configuration(settings);
+        // A production file may name the directories of a real store.
+        for (final ConfigKey key : ConfigKeys.all()) {
+            if (key != ConfigKeys.DURABILITY && PeerSuites.FIXED_KEYS.contains(key.name()) && !configuration.text(key).isEmpty()) {
+                throw new BenchException(key.name() + " is set (" + configuration.setting(key).origin()
+                    + "), but each turn needs a new store: remove the key and use --data-dir");
+            }
+        }
+        return new SharedCairn(settings);
+    }
+
+    private CairnClientContext clientContext() {
+        final CairnClientContext context = new CairnClientContext().cluster(cluster);
+        return secretFile == null ? context : context.authenticator(SharedSecret.ofFile(secretFile));
+    }
+}

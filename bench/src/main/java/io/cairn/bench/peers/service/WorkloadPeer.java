@@ -1,0 +1,127 @@
+package io.cairn.bench.peers.service;
+
+import io.cairn.bench.peers.Comparison;
+import io.cairn.bench.peers.Peer;
+import io.cairn.bench.peers.Turn;
+import io.cairn.bench.report.Result;
+import io.cairn.bench.workload.RemoteCairn;
+import io.cairn.bench.workload.SharedCairn;
+import io.cairn.bench.workload.SharedStore;
+import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadLoader;
+import io.cairn.bench.workload.WorkloadOutcome;
+import io.cairn.bench.workload.WorkloadRunner;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/**
+ * One store under a workload file. An embedded store is loaded anew for each turn, so that runs are independent. A remote cluster is loaded once.
+ */
+public final class WorkloadPeer implements Peer {
+    /** The other products that run a workload file. */
+    public static final List<String> PRODUCTS = List.of("rocksdb", "lmdb");
+
+    private static final long WARM_UP_ROUND_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private final String name;
+    private final SharedStore store;
+    private final Workload workload;
+    private final boolean isRemote;
+    private final BiConsumer<String, WorkloadOutcome> onOutcome;
+    private int runs;
+
+    /**
+     * Prepares a peer.
+     *
+     * @param onOutcome is given each recorded outcome, with a label that names the store and the run.
+     */
+    public WorkloadPeer(final String name, final SharedStore store, final Workload workload, final BiConsumer<String, WorkloadOutcome> onOutcome) {
+        this.name = name;
+        this.store = store;
+        this.workload = workload;
+        this.onOutcome = onOutcome;
+        isRemote = store instanceof RemoteCairn;
+    }
+
+    /** One of {@link #PRODUCTS}, sized for the workload. Only that product's library is needed. */
+    public static SharedStore product(final String name, final Workload workload) {
+        return "lmdb".equals(name) ? new SharedLmdb(workload.stateBytes(), workload.valueSizes()) : new SharedRocks(workload.stateBytes());
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public String configuration() {
+        return store.configuration();
+    }
+
+    @Override
+    public boolean isCairn() {
+        return isRemote || store instanceof SharedCairn;
+    }
+
+    @Override
+    public String shape() {
+        return isRemote ? "remote" : Peer.super.shape();
+    }
+
+    private Workload workload(final Turn turn) {
+        final Workload sized = isRemote ? workload : workload.with("keys", ServicePeer.keys(turn));
+        return turn.isWarmUp() ? sized.lasting(0, Math.max(1, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX))) : sized;
+    }
+
+    @Override
+    public void open(final Turn turn) throws Exception {
+        final Workload sized = workload(turn);
+        store.open(turn.directory(), false);
+        WorkloadLoader.load(store, sized, turn.plan().seed());
+        if (!isRemote) {
+            store.close();
+            store.open(turn.directory(), turn.isForced());
+        }
+        if (workload.hasWrites()) {
+            store.prepareWrites();
+        }
+        WorkloadLoader.readAll(store, sized);
+    }
+
+    @Override
+    public List<Result> measure(final Turn turn) throws InterruptedException {
+        runs += turn.isWarmUp() ? 0 : 1;
+        // Every store gets the same calls in one run, and each run gets other calls.
+        final SplittableRandom seeds = new SplittableRandom(turn.plan().seed() + runs);
+        final Map<String, Object> fields = Map.of(
+            Comparison.DURABILITY, isRemote ? "unknown" : workload.settings().get("durability"));
+        final List<Result> results = new ArrayList<>();
+        for (final int threads : workload.threads()) {
+            final String mode = threads + (threads == 1 ? " thread" : " threads");
+            final WorkloadOutcome outcome = WorkloadRunner.run(store, workload(turn), threads, seeds);
+            if (workload.mix().operations().size() > 1) {
+                results.add(outcome.total(mode, fields));
+            }
+            results.addAll(outcome.byOperation(mode, fields));
+            if (!turn.isWarmUp()) {
+                onOutcome.accept(name + (workload.threads().size() > 1 ? ", " + mode : "") + ", run " + runs, outcome);
+            }
+        }
+        return results;
+    }
+
+    @Override
+    public boolean rest() {
+        return isRemote;
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}

@@ -1,0 +1,108 @@
+package io.cairn.bench.peers;
+
+import io.cairn.bench.cli.CommandLines;
+import io.cairn.bench.cluster.MemberProcesses;
+import io.cairn.bench.report.Document;
+import io.cairn.bench.report.Json;
+import io.cairn.bench.report.Result;
+import io.cairn.bench.workload.ServiceData;
+import io.cairn.bench.workload.WorkloadOutcome;
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.client.KeyValueStore;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** The command on real stores, as small as it goes. Says nothing about speed. */
+@Tag("full")
+final class RunCommandTest {
+    @TempDir
+    private Path directory;
+
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+
+    private int run(final String line) {
+        final CommandLine commandLine = CommandLines.create();
+        commandLine.setOut(new PrintWriter(out, true));
+        commandLine.setErr(new PrintWriter(err, true));
+        return commandLine.execute(("run " + line.replace("DIR", directory.toString())).split(" "));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "2|--runs 1|give a workload file, or one of tail-fsync",
+        "1|tails|neither a file nor a built-in workload",
+        "2|tail --duration 5|--duration 5: expected a time with its unit",
+        "2|tail --peers oracle|there are rocksdb, lmdb",
+        "1|tail --peers lmdb --durability interval|no counterpart",
+        "2|tail --variant threading.mode=../a|write it like",
+        "2|tail --variant durability=group|use --durability",
+        "1|tail --set threading=shared|unknown key",
+        "1|tail --variant profile=fast|unknown profile",
+        "1|tail --config DIR/production.properties|wal.dir is set",
+        "2|tail --cluster 127.0.0.1:1 --profile small|a cluster has its own settings",
+        "2|tail --secret-file DIR/secret|name it with --cluster"
+    })
+    void shouldRefuseOnOneLineBeforeAnythingIsMeasured(final int code, final String line, final String words) throws IOException {
+        Files.writeString(directory.resolve("production.properties"), "wal.dir=" + directory.resolve("wal"));
+
+        assertEquals(code, run(line), err.toString());
+
+        assertEquals(1, err.toString().lines().count(), err.toString());
+        assertTrue(err.toString().contains(words), err.toString());
+    }
+
+    @Test
+    void shouldRunAFileOnEveryStoreInTurns() throws IOException {
+        Files.writeString(directory.resolve("w"), "keys = 300\nvalue.size = 100 90%, 4k-8k 10%\nmix = get 50%, put 50%\nthreads = 2\nrate = 1k\n");
+
+        assertEquals(0, run("DIR/w --duration 50ms --durability os --profile small --variant threading.mode=shared --peers rocksdb,lmdb --runs 2 "
+            + "--json DIR/out.json"), err.toString());
+
+        final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
+        assertEquals(List.of("cairn", "cairn:threading.mode=shared", "rocksdb", "lmdb"),
+            document.results().stream().filter(result -> "all".equals(result.operation())).map(result -> result.more().get(Result.VARIANT)).toList());
+        assertEquals(List.of(12, 12), document.runs().stream().map(List::size).toList());
+        assertTrue(document.results().stream().allMatch(result -> result.more().get(WorkloadOutcome.CORES) instanceof Number));
+        assertEquals("100 90%, 4096-8192 10%", document.configuration().get("value.size"));
+        assertEquals("os", document.durability());
+    }
+
+    /** The user's tables hold the very keys that the workload writes. */
+    @Test
+    @Timeout(240)
+    void shouldLeaveTheDataOfAClusterAsItWas() {
+        final List<String> arguments = List.of("--profile", "small");
+        try (MemberProcesses members = MemberProcesses.start(1, directory, arguments, List.of(), false, TimeUnit.MINUTES.toNanos(2));
+            CairnClient client = CairnClient.connect(new CairnClientContext().cluster(members.endpoints()));
+            KeyValueStore store = client.keyValueStore()) {
+            final byte[] key = new ServiceData(1, false).key(0);
+            store.put(key, new byte[] {1});
+            store.createTable("cairn-bench").put(key, new byte[] {2});
+            final long digest = client.digest(false).value();
+
+            assertEquals(0, run("tail-fsync --keys 5 --threads 2 --duration 50ms --runs 1 --cluster " + members.endpoints()), err.toString());
+
+            assertTrue(out.toString().contains("the cluster's own durability applies"), out.toString());
+            assertEquals(List.of("default", "cairn-bench"), store.tableNames());
+            assertEquals(digest, client.digest(false).value());
+        }
+    }
+}
