@@ -16,6 +16,7 @@ import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -86,6 +87,11 @@ final class Bench implements AutoCloseable {
         since.subtract(jitterBefore);
         jitterBefore = now;
         return since;
+    }
+
+    /** Whether a put is answered only after an fsync. */
+    boolean isSynced() {
+        return engine.durability() == Durability.GROUP;
     }
 
     EmbeddedTarget target() {

@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
     description = {
         "The main benchmark: latency percentiles of put and get on an embedded engine in a real directory, at a fixed rate (open loop, timed from "
             + "the intended send time) and one after the other (closed loop), beside this machine's baselines from the same run.",
+        "The report lists the worst spikes with their causes; --html plots latency over time above the engine's events, GC and host pauses.",
         "By default: a million keys of 16 bytes with values of 100 bytes, 10,000 operations per second, 3 runs; about a minute."
     })
 final class LatencyCommand implements Callable<Integer> {
@@ -90,12 +91,16 @@ final class LatencyCommand implements Callable<Integer> {
         description = "Measure only these phases (default: ${DEFAULT-VALUE}).")
     private List<Row> rows;
 
+    @Option(names = "--no-timeline", description = "Record no timeline and list no spikes: run without JFR and the pause detector.")
+    private boolean isWithoutTimeline;
+
     @Override
     public Integer call() {
         DataOptions.require(spec.commandLine(), rate <= 100_000_000, "--rate " + rate + " is more than 100,000,000");
         DataOptions.require(spec.commandLine(), runner.runs <= 1_000, "--runs " + runner.runs + " is more than 1,000");
         DataOptions.require(spec.commandLine(), !rows.isEmpty(), "--rows is empty");
         rows = rows.stream().distinct().sorted().toList();
+        runner.hasTimelines = !isWithoutTimeline;
         return runner.run(spec, inFlight, 1, this::measure);
     }
 

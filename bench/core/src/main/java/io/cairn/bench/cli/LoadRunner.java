@@ -7,6 +7,7 @@ import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.timeline.TimelineRecorder;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -59,6 +60,10 @@ final class LoadRunner {
     long runs;
 
     final Progress progress = new Progress();
+    /** Whether the report gets a timeline of each phase. */
+    boolean hasTimelines;
+
+    private TimelineRecorder timelines = TimelineRecorder.off();
 
     void check(final CommandSpec command) {
         data.check(command.commandLine());
@@ -74,7 +79,9 @@ final class LoadRunner {
     /** @return the exit code. */
     int run(final CommandSpec command, final long inFlightMax, final int batch, final Function<Setup, Measured> measurement) {
         check(command);
-        try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
+        try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory);
+            TimelineRecorder recorder = hasTimelines ? TimelineRecorder.start() : TimelineRecorder.off()) {
+            timelines = recorder;
             progress.say("opening the engine");
             try (EmbeddedEngine engine = EmbeddedEngine.open(directory.path(), engineOptions.settings())) {
                 Bench.checkWindow(engine, inFlightMax);
@@ -83,8 +90,8 @@ final class LoadRunner {
                     bench.loadRate(batch == 1 ? bench.load() : loadRate);
                     final Measured measured = measurement.apply(new Setup(directory, engine, bench));
                     final List<Series> series = series(measured.phases());
-                    final Document document = bench.document(
-                        command.name(), directory, measured.configuration(), series, measured.floors(), measured.byRun(), measured.findings());
+                    final Document document = timelines.addTo(bench.document(
+                        command.name(), directory, measured.configuration(), series, measured.floors(), measured.byRun(), measured.findings()));
                     progress.done();
                     output.write(command.commandLine().getOut(), document, Bench.histograms(series));
                     return Bench.exitCode(series, bench.target());
@@ -119,6 +126,8 @@ final class LoadRunner {
                 progress.say("run " + run + " of " + runs + ": " + phase.name());
                 final PhaseOutcome outcome = phase.load().apply(keys);
                 final Histogram jitter = beforeRun == null ? null : bench.takeJitter();
+                timelines.add(phase.name() + ", run " + run, bench.isSynced() && phase.series().stream().anyMatch(Series::isPut),
+                    List.of(bench.session().trace()));
                 phase.series().forEach(series -> results.add(series.add(outcome, jitter)));
             }
             byRun.add(results);

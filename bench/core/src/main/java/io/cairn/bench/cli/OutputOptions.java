@@ -24,7 +24,7 @@ public final class OutputOptions {
     @Option(names = "--json", paramLabel = "FILE", description = "Write everything that was measured as JSON.")
     Path json;
 
-    @Option(names = "--html", paramLabel = "FILE", description = "Write a self-contained page with the percentile chart.")
+    @Option(names = "--html", paramLabel = "FILE", description = "Write a self-contained page with the charts.")
     Path html;
 
     @Option(names = "--hgrm", paramLabel = "FILE",

@@ -1,9 +1,13 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.report.Differences;
+import io.cairn.bench.report.Differences.Pair;
+import io.cairn.bench.report.Differences.Verdict;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.HtmlReport;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.TextReport;
+import io.cairn.bench.report.Timeline;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -20,7 +24,12 @@ import java.util.concurrent.Callable;
 /**
  * {@code cairn-bench report}: shows a JSON document again, or several side by side.
  */
-@Command(name = "report", description = "Show the JSON of an earlier run again, or compare several against the first.")
+@Command(
+    name = "report",
+    description = {
+        "Show the JSON of an earlier run again, or compare several against the first.",
+        "A comparison lists the settings that differ, and the ratios of p50, p99, p99.9 and the rate with their ranges over the runs."
+    })
 final class ReportCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -28,22 +37,72 @@ final class ReportCommand implements Callable<Integer> {
     @Parameters(arity = "1..*", paramLabel = "FILE", description = "JSON written by --json; with several, the first is the base.")
     private List<Path> files;
 
-    @Option(names = "--html", paramLabel = "FILE", description = "Write a self-contained page with the percentile chart.")
+    @Option(names = "--html", paramLabel = "FILE", description = "Write a self-contained page with the charts.")
     private Path html;
+
+    @Option(names = "--fail-on-regression",
+        description = "Exit with 1 if a figure is worse than in the first file, or a series is missing or has a single run. Overlapping ranges "
+            + "are a tie.")
+    private boolean isFailingOnRegression;
+
+    @Option(names = "--tolerance", paramLabel = "PERCENT", defaultValue = "" + Differences.TOLERANCE_PERCENT,
+        description = "Medians within this distance are a tie even if the ranges are apart (default: ${DEFAULT-VALUE}).")
+    private double tolerancePercent;
+
+    @Option(names = "--series", paramLabel = "TEXT", description = "With --fail-on-regression, judge only the series whose name contains TEXT.")
+    private String series;
 
     @Override
     public Integer call() {
+        DataOptions.require(spec.commandLine(), tolerancePercent >= 0 && Double.isFinite(tolerancePercent),
+            "--tolerance " + tolerancePercent + " is not a percentage of 0 or more");
+        DataOptions.require(spec.commandLine(), !isFailingOnRegression || files.size() > 1, "--fail-on-regression needs at least two files");
+        DataOptions.require(spec.commandLine(), isFailingOnRegression || series == null, "--series needs --fail-on-regression");
         final List<Document> documents = files.stream().map(ReportCommand::read).toList();
-        final List<String> names = files.stream().map(file -> file.getFileName().toString().replaceFirst("\\.json$", "")).toList();
+        final Differences differences = new Differences(documents, names(), tolerancePercent);
         final PrintWriter out = spec.commandLine().getOut();
-        out.print(documents.size() == 1 ? TextReport.render(documents.get(0)) : TextReport.compare(documents, names));
-        OutputOptions.write(out, html, () -> HtmlReport.render(documents, names));
+        out.print(documents.size() == 1 ? TextReport.render(documents.get(0)) : TextReport.compare(differences));
+        OutputOptions.write(out, html, () -> HtmlReport.render(differences));
+        if (isFailingOnRegression) {
+            judge(differences.pairs().stream().filter(pair -> series == null || pair.series().contains(series)).toList());
+        }
         return 0;
+    }
+
+    /** The names of the files, or their paths if two have the same name. */
+    private List<String> names() {
+        final List<String> names = files.stream().map(file -> file.getFileName().toString().replaceFirst("\\.json$", "")).toList();
+        return names.stream().distinct().count() == names.size() ? names : files.stream().map(Path::toString).toList();
+    }
+
+    /** A series that cannot be judged fails too, so that a broken benchmark does not pass. */
+    private void judge(final List<Pair> pairs) {
+        if (pairs.isEmpty()) {
+            throw new BenchException(files.get(0) + " has no series" + (series == null ? "" : " whose name contains '" + series + "'") + " to judge");
+        }
+        final List<String> regressions = pairs.stream().flatMap(pair -> pair.ratios().stream().filter(ratio -> ratio.verdict() == Verdict.WORSE)
+            .map(ratio -> pair.name() + ", " + pair.series() + ": " + ratio.describe())).toList();
+        if (!regressions.isEmpty()) {
+            throw new BenchException("regression in " + regressions.get(0) + (regressions.size() > 1 ? ", and " + (regressions.size() - 1)
+                + " more marked 'worse'" : ""));
+        }
+        for (final Pair pair : pairs) {
+            final String subject = "cannot judge " + pair.name() + ", " + pair.series() + ": ";
+            if (pair.obstacle() != null) {
+                throw new BenchException(subject + pair.obstacle() + "; measure it the same way, or select others with --series");
+            }
+            if (pair.ratios().get(0).verdict() == Verdict.SINGLE_RUN) {
+                throw new BenchException(subject + "a single run has no range; measure both files with --runs 5");
+            }
+        }
     }
 
     private static Document read(final Path file) {
         try {
-            return Document.fromJson(Json.read(Files.readString(file)));
+            final Document document = Document.fromJson(Json.read(Files.readString(file)));
+            // Parsed here so that the error names the file.
+            Timeline.of(document);
+            return document;
         } catch (final IOException ex) {
             throw new BenchException(file + " cannot be read: " + Failures.reason(ex), ex);
         } catch (final IllegalArgumentException ex) {

@@ -1,6 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
@@ -93,6 +94,10 @@ final class Series {
 
     private double perOperation(final long bytes) {
         return allCompleted == 0 ? 0 : (double) bytes / allCompleted;
+    }
+
+    boolean isPut() {
+        return operationId == LoadOperation.PUT;
     }
 
     String name() {

@@ -115,7 +115,7 @@ final class InFlight implements Target.Completions {
             throw new IllegalStateException("slot " + slot + " was answered twice");
         }
         if (status == Target.OK) {
-            recorder.record(operations[slot], nowNs - startNs[slot]);
+            recorder.record(operations[slot], startNs[slot], nowNs);
         } else {
             recorder.failed();
         }

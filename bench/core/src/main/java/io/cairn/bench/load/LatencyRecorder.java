@@ -1,5 +1,6 @@
 package io.cairn.bench.load;
 
+import io.cairn.bench.timeline.LatencyTrace;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -15,6 +16,7 @@ public final class LatencyRecorder {
     public static final int DIGITS = 3;
 
     private final Histogram[] histograms = new Histogram[LoadOperation.COUNT];
+    private final LatencyTrace trace = new LatencyTrace();
     private long failed;
 
     /** Allocates all histograms. */
@@ -29,8 +31,13 @@ public final class LatencyRecorder {
         return new Histogram(1, HIGHEST_NS, DIGITS);
     }
 
-    void record(final int operation, final long latencyNs) {
-        histograms[operation].recordValue(Math.max(0, Math.min(latencyNs, HIGHEST_NS)));
+    void record(final int operation, final long startNs, final long endNs) {
+        histograms[operation].recordValue(Math.max(0, Math.min(endNs - startNs, HIGHEST_NS)));
+        trace.record(startNs, endNs);
+    }
+
+    LatencyTrace trace() {
+        return trace;
     }
 
     void failed() {
@@ -61,6 +68,7 @@ public final class LatencyRecorder {
         for (final Histogram histogram : histograms) {
             histogram.reset();
         }
+        trace.reset();
         failed = 0;
     }
 }

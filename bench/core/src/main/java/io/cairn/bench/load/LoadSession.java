@@ -1,5 +1,6 @@
 package io.cairn.bench.load;
 
+import io.cairn.bench.timeline.LatencyTrace;
 import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.BusySpinIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
@@ -97,6 +98,11 @@ public final class LoadSession {
         prepare();
         loop.start(durationNs, operationsMax, DRAIN_TIMEOUT_NS);
         return run(loop);
+    }
+
+    /** Latency over the time of the last phase. The next phase overwrites it. */
+    public LatencyTrace trace() {
+        return recorder.trace();
     }
 
     private PhaseOutcome run(final Generator loop) {

@@ -113,8 +113,13 @@ public record Document(
 
     /** The same with one more finding, in front of the others. */
     public Document found(final String finding) {
+        return with("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());
+    }
+
+    /** The same with a field of {@link #more} added or replaced. */
+    public Document with(final String field, final Object value) {
         final Map<String, Object> fields = new LinkedHashMap<>(more);
-        fields.put("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());
+        fields.put(field, value);
         return new Document(command, profile, durability, configuration, machine, results, floors, runs, fields);
     }
 

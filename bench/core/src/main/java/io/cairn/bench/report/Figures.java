@@ -28,6 +28,11 @@ public final class Figures {
         return (unit == 0 ? String.format(Locale.ROOT, isWhole ? "%.0f" : "%.1f", value) : threeDigits(value)) + ' ' + TIME_UNITS[unit];
     }
 
+    /** A moment of a run, such as {@code 12.345 s}. */
+    static String seconds(final long nanos) {
+        return String.format(Locale.ROOT, "%.3f s", nanos / 1e9);
+    }
+
     /**
      * A size.
      *

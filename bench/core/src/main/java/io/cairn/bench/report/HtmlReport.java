@@ -1,10 +1,12 @@
 package io.cairn.bench.report;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.DoubleFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 import static io.cairn.bench.report.Html.escape;
@@ -14,13 +16,18 @@ import static io.cairn.bench.report.Html.escape;
  * markup, so the page reads without script too; the script adds the reading line under the pointer and the switching of curves.
  */
 public final class HtmlReport {
+    /** In a comparison, the colour tells the series and the line tells the document. */
+    private static final List<String> LINE_STYLES = List.of("", " dotted", " dash-dot", " thin");
+
+    private final Differences differences;
     private final List<Document> documents;
     private final List<String> names;
     private final StringBuilder out = new StringBuilder(1 << 16);
 
-    private HtmlReport(final List<Document> documents, final List<String> names) {
-        this.documents = documents;
-        this.names = names;
+    private HtmlReport(final Differences differences) {
+        this.differences = differences;
+        documents = differences.documents();
+        names = differences.names();
     }
 
     /**
@@ -30,7 +37,12 @@ public final class HtmlReport {
      * @param names     one for each document, such as its file's name; shown only when there are several.
      */
     public static String render(final List<Document> documents, final List<String> names) {
-        return new HtmlReport(documents, names).page();
+        return render(new Differences(documents, names, Differences.TOLERANCE_PERCENT));
+    }
+
+    /** The same with a tolerance of the caller's choice. */
+    public static String render(final Differences differences) {
+        return new HtmlReport(differences).page();
     }
 
     private String page() {
@@ -38,14 +50,19 @@ public final class HtmlReport {
         out.append("<main>\n<header>\n<h1>").append(escape(title())).append("</h1>\n<p class=\"chips\">");
         chips(first);
         out.append("</p>\n");
-        if (first.more().get("durabilityMeaning") instanceof final String meaning) {
+        if (isShared(Document::durability) && first.more().get("durabilityMeaning") instanceof final String meaning) {
             out.append("<p class=\"note\">Durability ").append(escape(String.valueOf(first.durability()))).append(": ").append(escape(meaning))
                 .append(".</p>\n");
         }
         out.append("</header>\n");
         cards(first);
+        if (documents.size() > 1) {
+            settings();
+            ratios();
+        }
         chart();
         table();
+        timelines();
         claims();
         runs();
         context();
@@ -57,20 +74,24 @@ public final class HtmlReport {
     }
 
     private void chips(final Document document) {
-        if (document.profile() != null) {
+        if (document.profile() != null && isShared(Document::profile)) {
             chip("profile", document.profile());
         }
-        if (document.durability() != null) {
+        if (document.durability() != null && isShared(Document::durability)) {
             chip("durability", document.durability());
         }
         for (final String key : List.of("threading", "keys", "keyBytes", "valueBytes")) {
-            if (document.configuration().get(key) != null) {
+            if (document.configuration().get(key) != null && isShared(one -> show(one.configuration().get(key)))) {
                 chip(words(key), show(document.configuration().get(key)));
             }
         }
-        if (document.machine().get("finishedAt") != null) {
+        if (document.machine().get("finishedAt") != null && documents.size() == 1) {
             chip("measured", document.machine().get("finishedAt").toString());
         }
+    }
+
+    private boolean isShared(final Function<Document, String> setting) {
+        return documents.stream().map(setting).distinct().count() == 1;
     }
 
     private void chip(final String name, final String value) {
@@ -98,19 +119,60 @@ public final class HtmlReport {
         return parts[0] + "<small>" + escape(parts[1]) + "</small>";
     }
 
-    private void chart() {
+    private void settings() {
+        final StringBuilder rows = new StringBuilder();
+        differences.settings().forEach((name, values) -> rows.append(Html.row(name, values)));
+        out.append(Html.panel("Settings that differ", rows.isEmpty() ? "<p class=\"note\">Settings and machine are the same.</p>\n" :
+            "<div class=\"settings\">" + Html.table(Stream.concat(Stream.of("setting"), names.stream()).toList(), rows) + "</div>\n"));
+    }
+
+    private void ratios() {
+        final StringBuilder rows = new StringBuilder();
+        for (final Differences.Pair pair : differences.pairs()) {
+            rows.append("<tr><th>").append(escape(pair.series())).append("<span class=\"range\">").append(escape(pair.name())).append("</span></th>");
+            if (pair.obstacle() != null) {
+                rows.append("<td colspan=\"4\">").append(escape(pair.obstacle())).append("</td>");
+            } else if (pair.ratios().size() == 1) {
+                rows.append("<td colspan=\"3\"></td>");
+            }
+            pair.ratios().forEach(ratio -> rows.append(cell(ratio)));
+            rows.append("</tr>\n");
+        }
+        out.append(Html.panel("Against " + names.get(0), "<p class=\"note\">" + escape(differences.rule()) + "</p>\n"
+            + Html.table(List.of("series", "50 %", "99 %", "99.9 %", "ops/s"), rows)));
+    }
+
+    private static String cell(final Differences.Ratio ratio) {
+        return "<td><b class=\"" + ratio.verdict().name().toLowerCase(Locale.ROOT) + "\">" + escape(ratio.median() + ' ' + ratio.verdict())
+            + "</b><span class=\"range\">" + escape(ratio.range()) + "</span><span class=\"range\">" + ratio.unit().apply(ratio.base().median())
+            + " to " + ratio.unit().apply(ratio.other().median()) + "</span></td>";
+    }
+
+    /** A series has the same colour in every document. */
+    private List<PercentileChart.Series> curves() {
+        final List<Result> distinct = new ArrayList<>();
+        documents.stream().flatMap(document -> document.results().stream()).filter(result -> result.latency() != null).forEach(result -> {
+            if (distinct.size() < Html.PALETTE * (documents.size() == 1 ? 2 : 1) && distinct.stream().noneMatch(result::isSameSeries)) {
+                distinct.add(result);
+            }
+        });
         final List<PercentileChart.Series> series = new ArrayList<>();
-        int colour = 0;
-        for (int i = 0; i < documents.size(); i++) {
-            for (final Result result : documents.get(i).results()) {
-                if (result.latency() != null && series.size() < Html.PALETTE * 2) {
-                    series.add(new PercentileChart.Series(prefix(i) + result.label(),
-                        String.format(Locale.ROOT, "s%d c%d%s", series.size(), colour % Html.PALETTE, colour >= Html.PALETTE ? " dotted" : ""),
-                        result.latency(), result.count()));
-                    colour++;
+        for (int colour = 0; colour < distinct.size(); colour++) {
+            for (int i = 0; i < documents.size(); i++) {
+                final String style = " c" + colour % Html.PALETTE + LINE_STYLES.get((i + colour / Html.PALETTE) % LINE_STYLES.size());
+                for (final Result result : documents.get(i).results()) {
+                    if (result.latency() != null && result.isSameSeries(distinct.get(colour))) {
+                        series.add(new PercentileChart.Series(
+                            prefix(i) + result.label(), "s" + series.size() + style, result.latency(), result.count()));
+                    }
                 }
             }
         }
+        return series;
+    }
+
+    private void chart() {
+        final List<PercentileChart.Series> series = curves();
         if (series.isEmpty()) {
             return;
         }
@@ -120,7 +182,9 @@ public final class HtmlReport {
                 String.format(Locale.ROOT, "s%d floor f-%s", series.size(), floor.name().replaceAll("[^A-Za-z0-9]", "-")), floor.latency(), count));
         }
         out.append("<section class=\"panel\">\n<h2>Latency by percentile</h2>\n<p class=\"note\">Each step to the right is ten times rarer; the time "
-            + "axis is logarithmic. Dashed: baselines of the machine, measured in the same run.</p>\n<div class=\"legend\">");
+            + "axis is logarithmic. Dashed: baselines of the machine, measured in ")
+            .append(documents.size() > 1 ? escape(names.get(0)) + ". A series has the same colour in every file" : "the same run")
+            .append(".</p>\n<div class=\"legend\">");
         for (int i = 0; i < series.size(); i++) {
             out.append("<label><input type=\"checkbox\" checked data-series=\"s").append(i).append("\"><span class=\"key ")
                 .append(escape(series.get(i).styleClass())).append("\"></span>").append(escape(series.get(i).label()))
@@ -160,6 +224,27 @@ public final class HtmlReport {
         return Stream.concat(Latency.KEYS.stream().map(key -> latency == null ? "–" : Figures.nanos(latency.figure(key))), Stream.of(more)).toList();
     }
 
+    /** Of each document, the phase with the slowest operation is unfolded. */
+    private void timelines() {
+        final StringBuilder phases = new StringBuilder();
+        for (int i = 0; i < documents.size(); i++) {
+            final List<Timeline> timelines = Timeline.of(documents.get(i));
+            final Timeline worst = timelines.stream().max(Comparator.comparingLong(Timeline::maxNs)).orElse(null);
+            for (final Timeline timeline : timelines) {
+                final TimelineChart chart = new TimelineChart(timeline);
+                phases.append(timeline == worst ? "<details open>" : "<details>").append("<summary>").append(escape(prefix(i) + timeline.label()))
+                    .append(" <span>max ").append(Figures.nanos(timeline.maxNs()))
+                    .append(timeline.spikes().isEmpty() ? "" : escape(": " + timeline.spikes().get(0).cause())).append(" · intervals of ")
+                    .append(Figures.nanos(timeline.intervalNs())).append("</span></summary>\n<div class=\"scroll\">").append(chart.draw())
+                    .append("</div>\n").append(chart.spikeTable()).append("</details>\n");
+            }
+        }
+        if (!phases.isEmpty()) {
+            out.append(Html.panel("Latency over time", "<p class=\"note\">The slowest operation (dark) and the mean (light) of each interval, at the "
+                + "time of the answer. Point at an event for its duration and detail.</p>\n" + phases));
+        }
+    }
+
     private void claims() {
         final List<String> findings = documents.stream().flatMap(document -> document.findings().stream()).toList();
         if (!findings.isEmpty()) {
@@ -173,13 +258,20 @@ public final class HtmlReport {
             return;
         }
         final StringBuilder rows = new StringBuilder();
-        for (final Summary summary : Summary.of(runs)) {
+        final List<Summary> summaries = Summary.of(runs);
+        final List<String> columns = new ArrayList<>(List.of("series", "50 %", "99 %", "99.9 %", "max", "ops/s"));
+        final boolean hasCores = summaries.stream().anyMatch(summary -> summary.spread(Summary.CORES) != null);
+        if (hasCores) {
+            columns.add(Summary.CORES);
+        }
+        for (final Summary summary : summaries) {
             rows.append("<tr><th>").append(escape(summary.sample().label())).append("</th>");
             Stream.of("p50", "p99", "p99.9", "max").forEach(key -> rows.append(cell(summary.spread(key), Figures::nanos)));
-            rows.append(cell(summary.spread(Summary.RATE), Figures::count)).append("</tr>\n");
+            rows.append(cell(summary.spread(Summary.RATE), Figures::count))
+                .append(hasCores ? cell(summary.spread(Summary.CORES), Figures::threeDigits) : "").append("</tr>\n");
         }
         out.append(Html.panel("Run by run", "<p class=\"note\">Median of " + runs.size() + " runs, with the lowest and the highest.</p>\n"
-            + Html.table(List.of("series", "50 %", "99 %", "99.9 %", "max", "ops/s"), rows)));
+            + Html.table(columns, rows)));
     }
 
     private static String cell(final Spread spread, final DoubleFunction<String> unit) {
@@ -210,7 +302,7 @@ public final class HtmlReport {
         return camelCase.replaceAll("([a-z0-9])([A-Z])", "$1 $2").toLowerCase(Locale.ROOT);
     }
 
-    private static String show(final Object value) {
+    static String show(final Object value) {
         if (value instanceof Integer || value instanceof Long) {
             return Figures.count(((Number) value).doubleValue());
         }

@@ -3,6 +3,7 @@ package io.cairn.bench.report;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -61,6 +62,11 @@ public record Result(
      */
     public String key() {
         return operation + '/' + mode + '/' + more.getOrDefault(VARIANT, "") + '/' + more.getOrDefault("inFlight", "");
+    }
+
+    /** Whether the other result measures the same thing at the same rate. */
+    boolean isSameSeries(final Result other) {
+        return key().equals(other.key()) && Objects.equals(rate, other.rate);
     }
 
     public Result withMore(final Map<String, Object> fields) {

@@ -14,6 +14,8 @@ import java.util.Map;
 public record Summary(Result sample, Map<String, Spread> spreads) {
     /** Name of the rate among the figures. */
     public static final String RATE = "achievedRate";
+    /** Field of {@link Result#more}, and a figure if every run has it: processor time of the process divided by elapsed time. */
+    public static final String CORES = "cores";
 
     /**
      * Summarises runs; a series is found again by its {@link Result#key}.
@@ -36,6 +38,9 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
             Latency.KEYS.forEach(key -> spreads.put(key, Spread.of(series, key)));
         }
         spreads.put(RATE, Spread.of(series, RATE));
+        if (series.stream().allMatch(result -> result.more().get(CORES) instanceof Number)) {
+            spreads.put(CORES, Spread.of(series, CORES));
+        }
         return new Summary(series.get(0), spreads);
     }
 

@@ -1,10 +1,12 @@
 package io.cairn.bench.report;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
+import java.util.function.DoubleFunction;
+import java.util.stream.Stream;
 
 /**
  * A document as a table for a terminal: the series, the floors under them, what follows from it, and where it was measured.
@@ -16,6 +18,7 @@ public final class TextReport {
     private static final int COUNT_WIDTH = 13;
     private static final int BYTES_WIDTH = 8;
     private static final int NAME_WIDTH_MIN = 24;
+    private static final int SPIKES_MAX = 10;
 
     private final StringBuilder out = new StringBuilder(4096);
     private int nameWidth = NAME_WIDTH_MIN;
@@ -33,13 +36,13 @@ public final class TextReport {
     }
 
     /**
-     * Renders several documents against the first: each series of the first with the same series of the others under it, and their ratio.
+     * Renders several documents against the first: the settings that differ, each series with the same series of the others under it, and the
+     * ratios.
      *
-     * @param documents at least two.
      * @return lines, each ended by a line feed.
      */
-    public static String compare(final List<Document> documents, final List<String> names) {
-        return new TextReport().several(documents, names);
+    public static String compare(final Differences differences) {
+        return new TextReport().several(differences);
     }
 
     private String one(final Document document) {
@@ -62,6 +65,7 @@ public final class TextReport {
         }
         allocations(document);
         spread(document);
+        spikes(Timeline.of(document));
         if (!document.findings().isEmpty()) {
             out.append('\n').append(String.join("\n", document.findings())).append('\n');
         }
@@ -134,7 +138,9 @@ public final class TextReport {
         }
     }
 
-    private String several(final List<Document> documents, final List<String> names) {
+    private String several(final Differences differences) {
+        final List<Document> documents = differences.documents();
+        final List<String> names = differences.names();
         for (int i = 0; i < documents.size(); i++) {
             final Document document = documents.get(i);
             out.append(names.get(i)).append(": ").append(document.command());
@@ -145,14 +151,17 @@ public final class TextReport {
             widen("    " + names.get(i));
         }
         documents.get(0).results().forEach(result -> widen(result.label()));
+        settings(differences);
         out.append('\n');
         header();
         for (final Result result : documents.get(0).results()) {
             row(result.label(), result);
             for (int i = 1; i < documents.size(); i++) {
-                compareRow(names.get(i), result, documents.get(i));
+                final String name = "    " + names.get(i);
+                documents.get(i).results().stream().filter(result::isSameSeries).findFirst().ifPresent(other -> row(name, other));
             }
         }
+        ratios(differences);
         out.append("\nbaselines of the machine, in each run\n");
         for (int i = 0; i < documents.size(); i++) {
             for (final Floor floor : documents.get(i).floors()) {
@@ -164,28 +173,76 @@ public final class TextReport {
         return out.toString();
     }
 
-    private void compareRow(final String documentName, final Result base, final Document document) {
-        Result askedOtherwise = null;
-        for (final Result result : document.results()) {
-            if (result.key().equals(base.key()) && !Objects.equals(result.rate(), base.rate())) {
-                askedOtherwise = result;
-            } else if (result.key().equals(base.key())) {
-                row("    " + documentName, result);
-                if (base.latency() != null && result.latency() != null) {
-                    name("");
-                    for (int i = 0; i < COLUMNS.size(); i++) {
-                        final double from = base.latency().figures().get(i);
-                        cell(from <= 0 ? "–" : Figures.ratio(result.latency().figures().get(i) / from), FIGURE_WIDTH);
-                    }
-                    cell(base.achievedRate() <= 0 ? "–" : Figures.ratio(result.achievedRate() / base.achievedRate()), RATE_WIDTH);
-                    out.append('\n');
-                }
-                return;
+    private void settings(final Differences differences) {
+        final Map<String, List<String>> settings = differences.settings();
+        if (settings.isEmpty()) {
+            out.append("\nsettings and machine are the same\n");
+            return;
+        }
+        final List<List<String>> rows = new ArrayList<>();
+        rows.add(prepend("settings that differ", differences.names()));
+        settings.forEach((name, values) -> rows.add(prepend("  " + name, values)));
+        out.append('\n');
+        columns(rows);
+    }
+
+    private static List<String> prepend(final String first, final List<String> rest) {
+        return Stream.concat(Stream.of(first), rest.stream()).toList();
+    }
+
+    private void ratios(final Differences differences) {
+        final List<List<String>> rows = new ArrayList<>();
+        for (final Differences.Pair pair : differences.pairs()) {
+            rows.add(List.of("  " + pair.series() + ": " + pair.name() + (pair.obstacle() == null ? "" : " (" + pair.obstacle() + ')')));
+            for (final Differences.Ratio ratio : pair.ratios()) {
+                final boolean hasRanges = ratio.verdict() != Differences.Verdict.SINGLE_RUN;
+                rows.add(List.of("    " + ratio.name(), withRange(ratio.base(), ratio.unit(), hasRanges),
+                    "to " + withRange(ratio.other(), ratio.unit(), hasRanges),
+                    ratio.median() + (ratio.range().isEmpty() ? "" : " (" + ratio.range() + ')'), ratio.verdict().toString()));
             }
         }
-        name("    " + documentName);
-        out.append(askedOtherwise == null ? "  (not in this document)\n" :
-            "  (measured at " + Figures.count(askedOtherwise.rate()) + "/s, so not comparable)\n");
+        out.append("\nagainst ").append(differences.names().get(0)).append(". ").append(differences.rule()).append('\n');
+        columns(rows);
+    }
+
+    private static String withRange(final Spread spread, final DoubleFunction<String> unit, final boolean hasRange) {
+        return unit.apply(spread.median()) + (hasRange ? " (" + spread.range(unit) + ')' : "");
+    }
+
+    private void spikes(final List<Timeline> timelines) {
+        if (timelines.isEmpty()) {
+            return;
+        }
+        final List<List<String>> rows = timelines.stream()
+            .flatMap(timeline -> timeline.spikes().stream().map(spike -> Map.entry(timeline.label(), spike)))
+            .sorted(Comparator.comparingLong(entry -> -entry.getValue().latencyNs())).limit(SPIKES_MAX)
+            .map(entry -> spikeRow(entry.getKey(), entry.getValue())).toList();
+        if (rows.isEmpty()) {
+            out.append("\nno spikes: every operation took less than ").append(Figures.nanos(Timeline.SPIKE_NS_MIN)).append('\n');
+            return;
+        }
+        out.append('\n');
+        columns(Stream.concat(Stream.of(List.of("worst spikes", "at", "latency", "cause", "overlapped by")), rows.stream()).toList());
+    }
+
+    private static List<String> spikeRow(final String label, final Timeline.Spike spike) {
+        return List.of("  " + label, Figures.seconds(spike.startNs()), Figures.nanos(spike.latencyNs()), spike.cause(), spike.describeOverlaps());
+    }
+
+    /** Left-aligned columns. The last cell of a row may be of any length. */
+    private void columns(final List<List<String>> rows) {
+        final int[] widths = new int[rows.stream().mapToInt(List::size).max().orElse(0)];
+        for (final List<String> row : rows) {
+            for (int i = 0; i < row.size() - 1; i++) {
+                widths[i] = Math.max(widths[i], row.get(i).length());
+            }
+        }
+        for (final List<String> row : rows) {
+            for (int i = 0; i < row.size() - 1; i++) {
+                out.append(row.get(i)).append(" ".repeat(widths[i] + 2 - row.get(i).length()));
+            }
+            out.append(row.get(row.size() - 1)).append('\n');
+        }
     }
 
     private void header() {
@@ -241,7 +298,11 @@ public final class TextReport {
                 range("99.9%", summary.spread("p99.9"));
             }
             final Spread rate = summary.spread(Summary.RATE);
-            out.append("  ").append(Figures.count(rate.median())).append("/s (").append(rate.range(Figures::count)).append(")\n");
+            out.append("  ").append(Figures.count(rate.median())).append("/s (").append(rate.range(Figures::count)).append(')');
+            if (summary.spread(Summary.CORES) != null) {
+                out.append("  cores ").append(withRange(summary.spread(Summary.CORES), Figures::threeDigits, true));
+            }
+            out.append('\n');
         }
     }
 

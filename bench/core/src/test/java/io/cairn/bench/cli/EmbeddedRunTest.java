@@ -4,6 +4,7 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.Timeline;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,8 @@ final class EmbeddedRunTest {
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals(200, document.results().get(0).count());
         assertEquals(2, document.runs().size());
+        assertEquals(8, Timeline.of(document).size());
+        assertEquals("put, open 2,000/s, run 1", Timeline.of(document).get(0).label());
         for (final String floor : List.of(Floor.RING_ROUND_TRIP, Floor.FORCE, Floor.JITTER)) {
             assertTrue(document.floor(floor).latency().max() > 0, floor);
         }
@@ -92,8 +95,9 @@ final class EmbeddedRunTest {
         final Path data = directory.resolve("data");
         final Document document = run(
             "latency --profile small --threading invoker --durability os --keys 200 --rate 2000 --duration 30ms --warm-up 10ms",
-            "--runs", "1", "--data-dir", data.toString());
+            "--runs", "1", "--data-dir", data.toString(), "--no-timeline");
 
+        assertEquals(List.of(), Timeline.of(document));
         assertEquals("INVOKER", document.configuration().get("threading"));
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertTrue(Files.isDirectory(data.resolve("wal")), "a given directory is left in place");

@@ -24,7 +24,11 @@ final class HtmlEscapingTest {
             "transport", name, "threads", name, "rate", name, "durabilityMeaning", name, "findings", List.of(name));
         final List<Floor> floors = Stream.of(name, Floor.FORCE, Floor.AERON_ROUND_TRIP, Floor.FORCES_TOGETHER, Floor.RING_AT_RATE)
             .map(floor -> new Floor(floor, latency, facts)).toList();
-        final Document document = new Document(name, name, name, facts, facts, results, floors, List.of(results, results), facts);
+        final Timeline timeline = new Timeline(name, 10, List.of(5L), List.of(3L),
+            List.of(new Timeline.Lane(name, 1, List.of(new Timeline.Event(1, 2, name)))),
+            List.of(new Timeline.Spike(1, 5, name, List.of(new Timeline.Overlap(name, 1, 2, name, false)))));
+        final Document document = new Document(name, name, name, facts, facts, results, floors, List.of(results, results), facts)
+            .with(Timeline.FIELD, List.of(timeline.toJson()));
         return Document.fromJson(Json.read(Json.write(document.toJson())));
     }
 

@@ -113,7 +113,7 @@ final class ReportTest {
 
     @Test
     void shouldSetDocumentsSideBySideWhenCompared() {
-        final String text = TextReport.compare(List.of(document, Samples.document(9)), List.of("before", "after"));
+        final String text = compare(document, Samples.document(9));
         assertTrue(text.contains("before"));
         assertTrue(text.contains("    after"));
         assertTrue(text.contains("×"));
@@ -123,11 +123,15 @@ final class ReportTest {
     void shouldNotCompareRatesThatWereAskedForDifferently() {
         final Result base = Samples.result("put", "open", 20_000L, 100_000, 0.2, 1);
         final Document first = with(base);
-        final String other = TextReport.compare(List.of(first, with(Samples.result("put", "open", 50_000L, 100_000, 0.2, 1))), List.of("a", "b"));
+        final String other = compare(first, with(Samples.result("put", "open", 50_000L, 100_000, 0.2, 1)));
         assertTrue(other.contains("(measured at 50,000/s, so not comparable)"), other);
         assertFalse(other.contains("×"), other);
-        final String faster = TextReport.compare(List.of(first, with(Samples.result("put", "open", 20_000L, 100, 0.2, 1))), List.of("a", "b"));
+        final String faster = compare(first, with(Samples.result("put", "open", 20_000L, 100, 0.2, 1)));
         assertTrue(faster.contains("< 0.01 ×") && !faster.contains("0.00 ×"), faster);
+    }
+
+    private static String compare(final Document before, final Document after) {
+        return TextReport.compare(new Differences(List.of(before, after), List.of("before", "after"), Differences.TOLERANCE_PERCENT));
     }
 
     private static Document with(final Result result) {

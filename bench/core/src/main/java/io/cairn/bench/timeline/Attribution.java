@@ -1,0 +1,95 @@
+package io.cairn.bench.timeline;
+
+import io.cairn.bench.report.Timeline;
+import io.cairn.bench.timeline.EventKind.Effect;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the cause of one slow operation among the events that overlap it. Each moment of its latency goes to one event that it can have waited
+ * for, in the order of {@link EventKind}. The kind with the most time is the cause, provided that such events cover half of the latency.
+ */
+final class Attribution {
+    /** The error allowed between the times of an event and of an operation. */
+    private static final long SLACK_NS = 200_000;
+    /** An event inside a wait that is this many times longer did not prolong it: the disk does not stop for a short GC pause. */
+    private static final int MINOR_FACTOR = 4;
+
+    private final long startNs;
+    private final long endNs;
+    private final List<Span> blocking = new ArrayList<>();
+    private final List<Span> background = new ArrayList<>();
+
+    Attribution(final long startNs, final long endNs) {
+        this.startNs = startNs;
+        this.endNs = endNs;
+    }
+
+    /** @param isOnPath false for I/O that the operations of this phase never wait for. */
+    void add(final Span span, final boolean isOnPath) {
+        if (span.overlaps(startNs, endNs)) {
+            final boolean canBlock = switch (span.kind().effect) {
+                case PAUSE, STALL -> true;
+                // An operation that was answered before the I/O ended did not wait for it.
+                case IO -> isOnPath && span.endNs() <= endNs + SLACK_NS;
+                case BACKGROUND -> false;
+            };
+            (canBlock ? blocking : background).add(span.clip(startNs, endNs));
+        }
+    }
+
+    Timeline.Spike toSpike(final long originNs) {
+        final Map<EventKind, Long> shares = shares();
+        final List<EventKind> ranked = shares.keySet().stream().sorted(Comparator.comparing(shares::get, Comparator.reverseOrder())).toList();
+        final boolean isExplained = 2 * coveredNs(blocking) >= endNs - startNs;
+        final List<Timeline.Overlap> overlaps = new ArrayList<>();
+        final Map<EventKind, List<Span>> byKind = byKind(blocking);
+        ranked.forEach(kind -> overlaps.add(overlap(byKind.get(kind), false)));
+        byKind(background).values().forEach(spans -> overlaps.add(overlap(spans, true)));
+        return new Timeline.Spike(startNs - originNs, endNs - startNs, isExplained ? ranked.get(0).label : Timeline.UNEXPLAINED, overlaps);
+    }
+
+    /** The time of each kind that no earlier kind covers. */
+    private Map<EventKind, Long> shares() {
+        final Predicate<Span> isMinor = blocking.stream().filter(span -> span.kind().effect != Effect.PAUSE)
+            .max(Comparator.comparingLong(Span::durationNs)).map(Attribution::isMinorWithin).orElse(span -> false);
+        final Map<EventKind, Long> shares = new EnumMap<>(EventKind.class);
+        final List<Span> counted = new ArrayList<>();
+        byKind(blocking).forEach((kind, spans) -> {
+            final long beforeNs = coveredNs(counted);
+            spans.stream().filter(isMinor.negate()).forEach(counted::add);
+            shares.put(kind, coveredNs(counted) - beforeNs);
+        });
+        return shares;
+    }
+
+    private static Predicate<Span> isMinorWithin(final Span wait) {
+        return span -> span.startNs() >= wait.startNs() && span.endNs() <= wait.endNs() && span.durationNs() * MINOR_FACTOR < wait.durationNs();
+    }
+
+    private static Map<EventKind, List<Span>> byKind(final List<Span> spans) {
+        return spans.stream().collect(Collectors.groupingBy(Span::kind, () -> new EnumMap<>(EventKind.class), Collectors.toList()));
+    }
+
+    private static Timeline.Overlap overlap(final List<Span> spans, final boolean isBackground) {
+        final Span longest = spans.stream().max(Comparator.comparingLong(Span::durationNs)).orElseThrow();
+        return new Timeline.Overlap(longest.kind().label, spans.size(), coveredNs(spans), longest.detail(), isBackground);
+    }
+
+    /** The length of the union. */
+    private static long coveredNs(final List<Span> spans) {
+        long totalNs = 0;
+        long reachedNs = Long.MIN_VALUE;
+        for (final Span span : spans.stream().sorted(Comparator.comparingLong(Span::startNs)).toList()) {
+            totalNs += Math.max(0, span.endNs() - Math.max(reachedNs, span.startNs()));
+            reachedNs = Math.max(reachedNs, span.endNs());
+        }
+        return totalNs;
+    }
+}

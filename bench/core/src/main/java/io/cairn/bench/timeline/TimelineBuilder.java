@@ -1,0 +1,96 @@
+package io.cairn.bench.timeline;
+
+import io.cairn.bench.report.Timeline;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Builds the timeline of one phase: picks its spikes, then takes events in any order and keeps those that the report shows. One thread. */
+final class TimelineBuilder {
+    static final int SPIKES_MAX = 10;
+
+    /** Name prefixes of the engine's threads whose I/O no operation waits for. */
+    private static final List<String> BACKGROUND_THREADS = List.of("cairn-snapshot", "cairn-backup", "cairn-digest", "segment-allocator");
+
+    private final String label;
+    private final boolean waitsForFsync;
+    private final LatencyTrace trace;
+    private final Set<Long> loadThreadIds;
+    private final List<Attribution> spikes = new ArrayList<>();
+    private final Map<EventKind, Span[]> longestByInterval = new EnumMap<>(EventKind.class);
+    private final long[] counts = new long[EventKind.values().length];
+
+    TimelineBuilder(final String label, final boolean waitsForFsync, final List<LatencyTrace> traces) {
+        this.label = label;
+        this.waitsForFsync = waitsForFsync;
+        trace = LatencyTrace.merge(traces);
+        loadThreadIds = traces.stream().map(LatencyTrace::threadId).collect(Collectors.toSet());
+        pickSpikes();
+    }
+
+    /** An operation that overlaps a slower one belongs to the same stall, or to the backlog after it. */
+    private void pickSpikes() {
+        final List<Integer> slow = IntStream.range(0, trace.length()).filter(i -> trace.worstNs(i) >= Timeline.SPIKE_NS_MIN).boxed()
+            .sorted(Comparator.comparingLong(i -> -trace.worstNs(i))).toList();
+        for (int rank = 0; rank < slow.size() && spikes.size() < SPIKES_MAX; rank++) {
+            final long startNs = worstStartNs(slow.get(rank));
+            final long endNs = trace.worstEndNs(slow.get(rank));
+            if (!isBacklog(slow.get(rank))
+                && slow.subList(0, rank).stream().noneMatch(slower -> worstStartNs(slower) < endNs && startNs < trace.worstEndNs(slower))) {
+                spikes.add(new Attribution(startNs, endNs));
+            }
+        }
+    }
+
+    /** A backlog that drains over several intervals: the operations that link their slowest ones are not kept, so these need not overlap. */
+    private boolean isBacklog(final int interval) {
+        return interval > 0 && trace.worstNs(interval - 1) > trace.worstNs(interval)
+            && worstStartNs(interval) < trace.originNs() + interval * trace.intervalNs();
+    }
+
+    private long worstStartNs(final int interval) {
+        return trace.worstEndNs(interval) - trace.worstNs(interval);
+    }
+
+    boolean isEmpty() {
+        return trace.length() == 0;
+    }
+
+    long maxNs() {
+        return IntStream.range(0, trace.length()).mapToLong(trace::worstNs).max().orElse(0);
+    }
+
+    void add(final Span span) {
+        if (!span.overlaps(trace.originNs(), trace.originNs() + trace.length() * trace.intervalNs())) {
+            return;
+        }
+        counts[span.kind().ordinal()]++;
+        final Span[] longest = longestByInterval.computeIfAbsent(span.kind(), kind -> new Span[trace.length()]);
+        final int interval = (int) (Math.max(0, span.startNs() - trace.originNs()) / trace.intervalNs());
+        if (longest[interval] == null || span.durationNs() > longest[interval].durationNs()) {
+            longest[interval] = span;
+        }
+        final boolean isOnPath = loadThreadIds.contains(span.threadId())
+            || (waitsForFsync || span.kind() != EventKind.FSYNC) && BACKGROUND_THREADS.stream().noneMatch(span.threadName()::startsWith);
+        spikes.forEach(spike -> spike.add(span, isOnPath));
+    }
+
+    Timeline build() {
+        return new Timeline(label, trace.intervalNs(),
+            IntStream.range(0, trace.length()).mapToObj(trace::worstNs).toList(), IntStream.range(0, trace.length()).mapToObj(trace::meanNs).toList(),
+            Arrays.stream(EventKind.values()).map(this::lane).toList(), spikes.stream().map(spike -> spike.toSpike(trace.originNs())).toList());
+    }
+
+    private Timeline.Lane lane(final EventKind kind) {
+        return new Timeline.Lane(kind.label, counts[kind.ordinal()], Arrays.stream(longestByInterval.getOrDefault(kind, new Span[0]))
+            .filter(Objects::nonNull).map(span -> new Timeline.Event(span.startNs() - trace.originNs(), span.durationNs(), span.detail())).toList());
+    }
+}

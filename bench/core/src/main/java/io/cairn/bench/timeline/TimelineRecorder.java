@@ -1,0 +1,114 @@
+package io.cairn.bench.timeline;
+
+import io.cairn.bench.report.Document;
+import io.cairn.bench.report.Timeline;
+import jdk.jfr.Recording;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Records the events of this process with JFR while a benchmark runs, and adds a timeline of each phase to its report. If JFR fails, the report
+ * says so and keeps its other results. Owned by one thread.
+ */
+public final class TimelineRecorder implements AutoCloseable {
+    /** Bounds memory and the size of the report. Beyond it, the phases with the slowest operations are kept. */
+    static final int TIMELINES_MAX = 40;
+
+    private final List<TimelineBuilder> builders = new ArrayList<>();
+    private Recording recording;
+    private PauseDetector detector;
+    private String failure;
+    private int phaseCount;
+
+    private TimelineRecorder() {
+    }
+
+    /** Starts recording. Call it before the warm-up: starting JFR takes a while and discards compiled code. */
+    public static TimelineRecorder start() {
+        final TimelineRecorder recorder = new TimelineRecorder();
+        try {
+            recorder.recording = new Recording();
+            FlightEvents.enable(recorder.recording);
+            recorder.recording.start();
+            recorder.detector = new PauseDetector();
+            recorder.detector.start();
+        } catch (final IllegalStateException | InternalError ex) {
+            // JFR throws either if the JVM lacks it or it cannot create its repository.
+            recorder.failure = "JFR did not start (" + ex.getMessage() + ')';
+            recorder.close();
+        }
+        return recorder;
+    }
+
+    /** A recorder that does nothing. */
+    public static TimelineRecorder off() {
+        return new TimelineRecorder();
+    }
+
+    /**
+     * Adds a phase that has ended.
+     *
+     * @param waitsForFsync true if its operations are answered only after an fsync. Otherwise an fsync on another thread is background work.
+     * @param traces        one for each thread of the load. They are copied, and can be reset afterwards.
+     */
+    public void add(final String label, final boolean waitsForFsync, final List<LatencyTrace> traces) {
+        if (recording == null) {
+            return;
+        }
+        final TimelineBuilder builder = new TimelineBuilder(label, waitsForFsync, traces);
+        if (!builder.isEmpty()) {
+            builders.add(builder);
+            phaseCount++;
+        }
+        if (builders.size() > TIMELINES_MAX) {
+            builders.remove(Collections.min(builders, Comparator.comparingLong(TimelineBuilder::maxNs)));
+        }
+    }
+
+    /** Ends the recording, and returns the document with the timelines. */
+    public Document addTo(final Document document) {
+        if (recording == null) {
+            return failure == null ? document : document.found("there is no timeline: " + failure);
+        }
+        try {
+            readEvents();
+        } catch (final IOException | IllegalStateException ex) {
+            return document.found("there is no timeline: the JFR recording in " + System.getProperty("java.io.tmpdir") + " failed (" + ex + ')');
+        } finally {
+            close();
+        }
+        final Document timed = document.with(Timeline.FIELD, builders.stream().map(builder -> builder.build().toJson()).toList());
+        return phaseCount == builders.size() ? timed :
+            timed.found("timelines cover the " + builders.size() + " of " + phaseCount + " phases with the slowest operations");
+    }
+
+    private void readEvents() throws IOException {
+        detector.close();
+        recording.stop();
+        final Path file = Files.createTempFile("cairn-timeline-", ".jfr");
+        try {
+            recording.dump(file);
+            FlightEvents.read(file, span -> builders.forEach(builder -> builder.add(span)));
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (detector != null) {
+            detector.close();
+            detector = null;
+        }
+        if (recording != null) {
+            recording.close();
+            recording = null;
+        }
+    }
+}
