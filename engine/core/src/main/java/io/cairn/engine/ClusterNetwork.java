@@ -12,7 +12,6 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.config.MemberIds;
 import io.cairn.engine.config.ThreadChoice;
-import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.Gate;
@@ -99,11 +98,7 @@ final class ClusterNetwork implements AutoCloseable {
             throw new EngineException(
                 "member " + id + " cannot listen on the ten ports from " + local + " on: the name in " + local + " is not known here");
         }
-        final DriverMode mode = cluster.isSharedMemory() ?
-            DriverMode.EXTERNAL : ThreadChoice.driverOf(
-                configuration.choice(ConfigKeys.CLUSTER_DRIVER, DriverMode.class),
-                configuration.choice(ConfigKeys.THREADING_MODE, ThreadingMode.class),
-                Runtime.getRuntime().availableProcessors());
+        final DriverMode mode = cluster.isSharedMemory() ? DriverMode.EXTERNAL : ThreadChoice.of(configuration, true, true).driver();
         final Authenticator authenticator = MemberSecrets.authenticator(cluster, configuration);
         final boolean isNew = isOfNoCluster(storage, id) || ClusterRecovery.isLastStep(storage, id);
         final PeerAuthenticator guard = MemberSecrets.guard(cluster, authenticator, configuration, storage, isNew);

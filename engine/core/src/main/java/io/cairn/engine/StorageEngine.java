@@ -114,6 +114,7 @@ public final class StorageEngine implements AutoCloseable {
         try {
             openedEvents = settings.backgroundThreads() ? EventLog.open(memberId) : EventLog.silent();
             new LifeEvents(openedEvents).onOpened(settings.dataDirectory(), storage, System.nanoTime() - startNs);
+            settings.threads().warning().ifPresent(new LifeEvents(openedEvents)::onDegraded);
             openedMonitor = EngineMonitor.open(settings, cluster == null ? 0 : cluster.memberId(), openedEvents);
             openedNetwork = cluster == null ? ClusterNetwork.alone() :
                 ClusterNetwork.open(

@@ -17,6 +17,7 @@ import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.Durability;
+import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -158,7 +159,9 @@ final class Bench implements AutoCloseable {
         all.put("loadRate", Math.round(loadRate));
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("durabilityMeaning", engine.durabilityMeaning());
-        more.put("findings", findings);
+        final List<String> noted = new ArrayList<>(findings);
+        ThreadChoice.of(engine.engine().configuration(), false, true).warning().ifPresent(warning -> noted.add(0, warning));
+        more.put("findings", noted);
         more.put("warnings", engine.engine().warnings());
         final List<Floor> machine = new ArrayList<>(floors);
         if (jitter != null) {

@@ -155,7 +155,7 @@ final class ClusterCommand implements Callable<Integer> {
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("durabilityMeaning", cluster.durabilityMeaning());
         more.put("join", measurement.facts());
-        more.put("findings", measurement.findings());
+        more.put("findings", cluster.withSpinningWarning(measurement.findings()));
         final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
             configuration, MachineFacts.of(directory.path()), measurement.results(), floors, List.of(measurement.results()), more);
         progress.done();
@@ -189,7 +189,7 @@ final class ClusterCommand implements Callable<Integer> {
         target.close();
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("durabilityMeaning", cluster.durabilityMeaning());
-        more.put("findings", findings(series, floors));
+        more.put("findings", cluster.withSpinningWarning(findings(series, floors)));
         final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
             configuration(), MachineFacts.of(directory.path()), series.stream().map(Series::result).toList(), floors, byRun, more);
         progress.done();

@@ -10,6 +10,7 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -18,8 +19,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -105,7 +108,8 @@ final class ClusterOptions {
         try {
             overrides.forEach(builder::set);
             builder.set(ConfigKeys.DURABILITY, durability);
-            configuration = (isProcesses ? builder : builder.set(ConfigKeys.THREADING_MODE, ThreadingMode.INVOKER)).conclude();
+            configuration = (isProcesses ? builder :
+                builder.set(ConfigKeys.THREADING_MODE, ThreadingMode.INVOKER).set(ConfigKeys.CLUSTER_DRIVER, "external")).conclude();
         } catch (final ConfigException ex) {
             throw new BenchException(ex.getMessage(), ex);
         }
@@ -144,6 +148,18 @@ final class ClusterOptions {
 
     int inFlightMax() {
         return (int) Math.min(IN_FLIGHT_MAX, configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX));
+    }
+
+    /** @return the findings, after a warning if threads spin on every core. Each member fits its profile to the cores as if it were alone. */
+    List<String> withSpinningWarning(final List<String> findings) {
+        final List<String> all = new ArrayList<>(findings);
+        final ThreadChoice choice = ThreadChoice.of(configuration, true, true);
+        final long count = members * choice.spinningThreads();
+        if (count >= choice.cores()) {
+            all.add(0, "the members' spinning threads (" + count + ") and the load generator outnumber the cores (" + choice.cores()
+                + "), so commands can wait for milliseconds: set the idle.* keys to backoff, or use more cores");
+        }
+        return all;
     }
 
     String profileName() {

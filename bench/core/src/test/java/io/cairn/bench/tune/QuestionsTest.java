@@ -38,7 +38,7 @@ final class QuestionsTest {
     @Test
     void shouldNotTryWhatTakesAWholeCoreWhenThereAreTwo() {
         assertEquals(List.of("backoff"), tried("balanced", "group", 2).get("idle.sequencer"));
-        assertEquals(List.of("busy-spin", "backoff"), tried("low-latency", "os", 2).get("idle.sequencer"), "the profile's own is compared");
+        assertEquals(List.of("backoff"), tried("low-latency", "os", 2).get("idle.sequencer"), "the profile does not spin there either");
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ThreadChoice;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -10,6 +12,7 @@ import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -20,6 +23,8 @@ import java.util.concurrent.TimeUnit;
     name = "doctor",
     description = "Examines this machine: cores, memory, huge pages, socket buffers, file system, limits; recommends changes.",
     footer = {
+        "",
+        "With --profile, --config or --set it also checks that the threads of that configuration fit the cores.",
         "",
         "With --cluster it examines the network to each member instead: reachability, path MTU and socket buffers. Run it on a",
         "member's machine to test the paths between members."
@@ -45,6 +50,9 @@ final class DoctorCommand implements Runnable {
     @Mixin
     private ConnectionOptions connection;
 
+    @Mixin
+    private ConfigurationOptions configuration;
+
     @Override
     public void run() {
         show(cluster == null ? examineMachine() : examineCluster());
@@ -53,12 +61,25 @@ final class DoctorCommand implements Runnable {
     private List<Finding> examineMachine() {
         connection.refuseIfGiven(spec.commandLine());
         final Path directory = dataDir != null ? dataDir : place != null ? place : Path.of("");
-        return new Examination(Path.of("/"), directory.toAbsolutePath().normalize()).findings();
+        final List<Finding> findings = new ArrayList<>(new Examination(Path.of("/"), directory.toAbsolutePath().normalize()).findings());
+        if (configuration.firstGiven() != null) {
+            final EffectiveConfiguration concluded = configuration.conclude();
+            findings.add(threads("threads", ThreadChoice.of(concluded, false, true)));
+            findings.add(threads("threads of a member", ThreadChoice.of(concluded, true, true)));
+        }
+        return findings;
+    }
+
+    private static Finding threads(final String check, final ThreadChoice choice) {
+        return new Finding(check, choice.toString(), choice.warning().orElse(null));
     }
 
     private List<Finding> examineCluster() {
         if (dataDir != null || place != null) {
             throw refused("name a data directory or a cluster, not both");
+        }
+        if (configuration.firstGiven() != null) {
+            throw refused(configuration.firstGiven() + " is checked against this machine: leave out --cluster");
         }
         try {
             MemberList.checkEndpoints(cluster);

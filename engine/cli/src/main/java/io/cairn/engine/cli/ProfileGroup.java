@@ -6,16 +6,21 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.Profile;
+import io.cairn.engine.config.ThreadChoice;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 
@@ -27,6 +32,9 @@ import java.util.Properties;
     description = "Shows the configuration profiles, and where each value in effect comes from.",
     synopsisSubcommandLabel = "COMMAND")
 final class ProfileGroup {
+    @Spec
+    private CommandSpec spec;
+
     @ParentCommand
     private CairnCommand root;
 
@@ -44,7 +52,7 @@ final class ProfileGroup {
         }
     }
 
-    @Command(name = "show", description = "Prints every value of a profile, in the notation of a configuration file.")
+    @Command(name = "show", description = "Prints every value of a profile on this machine, in the notation of a configuration file.")
     void show(@Parameters(paramLabel = "PROFILE", defaultValue = Profile.DEFAULT_NAME,
         description = "Name of a profile (default: ${DEFAULT-VALUE}).") final String name) {
         final EffectiveConfiguration configuration = EffectiveConfiguration.builder().systemProperties(new Properties()).profile(name).conclude();
@@ -58,13 +66,20 @@ final class ProfileGroup {
         }
     }
 
-    @Command(name = "explain", description = "Prints each value in effect with its origin, its meaning and its cost.")
+    @Command(name = "explain", description = "Prints the threads chosen, and each value in effect with its origin, its meaning and its cost.")
     void explain(
         @Parameters(paramLabel = "PROFILE|KEY", description = "A profile, and the keys to explain (default: the profile in effect, all keys).")
         final List<String> words,
         @Option(names = "--config", paramLabel = "FILE", description = "Properties file that overrides the profile.") final Path file,
-        @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting.") final Map<String, String> values) {
+        @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Overrides one setting.") final Map<String, String> values,
+        @Option(names = "--cores", paramLabel = "N", description = "Explains for a machine with N cores and no limits.") final Integer cores) {
         final ConfigurationBuilder builder = EffectiveConfiguration.builder().file(file);
+        if (cores != null) {
+            if (cores < 1) {
+                throw new ParameterException(spec.subcommands().get("explain"), "--cores=" + cores + " is out of bounds; it takes 1 or more");
+            }
+            builder.cores(cores);
+        }
         final Collection<ConfigKey> keys = new ArrayList<>();
         for (final String word : words == null ? List.<String>of() : words) {
             if (Profile.names().stream().anyMatch(word.replace('_', '-')::equalsIgnoreCase)) {
@@ -102,6 +117,16 @@ final class ProfileGroup {
                 .put("type", key.type().name()).put("unit", key.type().unit()).put("default", key.defaultValue())
                 .put("takes", key.allowed()).put("doc", key.doc()).put("cost", key.cost()).endObject();
         }
-        return json.endArray().endObject().toString();
+        final ThreadChoice node = ThreadChoice.of(configuration, false, true);
+        final ThreadChoice member = ThreadChoice.of(configuration, true, true);
+        json.endArray().object("threads").put("cores", node.cores());
+        threads(json, "singleNode", node).endObject();
+        threads(json, "customMachine", ThreadChoice.of(configuration, false, false)).endObject();
+        threads(json, "member", member).put("driver", member.driver().name().toLowerCase(Locale.ROOT)).endObject();
+        return json.endObject().endObject().toString();
+    }
+
+    private static Json threads(final Json json, final String name, final ThreadChoice choice) {
+        return json.object(name).put("mode", choice.mode().name().toLowerCase(Locale.ROOT)).put("spinningThreads", choice.spinningThreads());
     }
 }

@@ -113,6 +113,16 @@ class CairnCliTest {
     }
 
     @Test
+    void shouldExplainTheThreadsForAnyNumberOfCores() {
+        final String text = CliRun.success("profile", "explain", "low-latency", "--cores", "8").out;
+        assertTrue(text.contains("threads on 8 cores\n    Single node: dedicated, 2 spinning threads (sequencer, applier)\n"), text);
+        final String json = CliRun.success("profile", "explain", "low-latency", "durability", "--cores", "2", "--json").out;
+        assertTrue(json.contains("\"threads\": {\"cores\": 2, \"singleNode\": {\"mode\": \"callers\", \"spinningThreads\": 0}, "), json);
+        assertEquals("cairn: --cores=0 is out of bounds; it takes 1 or more; see cairn profile explain --help",
+            CliRun.refusal(2, "profile", "explain", "--cores", "0"));
+    }
+
+    @Test
     void shouldExplainWarningsToo() {
         final CliRun run = CliRun.success("profile", "explain", "--set", "durability.interval=5ms");
         assertTrue(run.out.endsWith("\nwarning: durability.interval=5ms (code) has no effect while durability=group\n"), run.out);

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.cli.DoctorCommand.Finding;
+import io.cairn.engine.config.ProcessLimits;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +86,18 @@ class ExaminationTest {
         assertNull(findings.get("huge pages"));
         assertNull(findings.get("memory"));
         assertTrue(findings.get("directory").found().endsWith("not/yet/made (will be created)"));
+    }
+
+    @Test
+    void shouldAdviseWhenTheSpinningThreadsOfAConfigurationTakeEveryCore() {
+        final String fitted = CliRun.success("doctor", "--profile", "low-latency").out;
+        assertTrue(fitted.contains("ok     threads  ") && fitted.contains("ok     threads of a member  "), fitted);
+        final String forced = CliRun.success("doctor", "--profile", "low-latency", "--set", "cluster.driver=dedicated", "--set", "idle.driver=yield",
+            "--set", "idle.sequencer=yield", "--set", "idle.applier=yield", "--set", "idle.syncer=yield", "--set", "idle.snapshotter=yield").out;
+        assertEquals(ProcessLimits.current().cores() <= 4, forced.contains("-> 4 spinning threads (idle.sequencer=yield, "), forced);
+        assertEquals(ProcessLimits.current().cores() <= 7, forced.contains("-> 7 spinning threads (idle.sequencer=yield, "), forced);
+        assertTrue(CliRun.refusal(1, "doctor", "--profile", "smal").startsWith("cairn: unknown profile 'smal'"));
+        assertTrue(CliRun.refusal(2, "doctor", "--profile", "small", "--cluster", "127.0.0.1:1").contains("leave out --cluster"));
     }
 
     @Test

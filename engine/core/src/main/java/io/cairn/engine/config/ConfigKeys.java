@@ -44,7 +44,8 @@ public final class ConfigKeys {
 
     /** Idle strategy of the Sequencer: an {@link IdleKind}. */
     public static final ConfigKey IDLE_SEQUENCER = register(ConfigKey.choice("idle.sequencer", IdleKind.class, IdleKind.BACKOFF)
-        .doc("Idle strategy of the Sequencer; in shared mode, of the thread that runs the Sequencer and the Applier.")
+        .doc("Idle strategy of the Sequencer; in shared mode, of the thread that runs the Sequencer and the Applier. Under a light load, "
+            + "backoff parks immediately.")
         .cost("busy-spin takes a whole core; park adds up to a tenth of a millisecond to a write that finds it idle, and page reads do not poll."));
 
     /** Idle strategy of the Syncer: an {@link IdleKind}. */
@@ -372,7 +373,7 @@ public final class ConfigKeys {
     public static final ConfigKey CLUSTER_DRIVER = register(ConfigKey.choice("cluster.driver", DriverMode.class, DriverMode.AUTO)
         .doc("Which Aeron media driver a member uses: an embedded one on the Sequencer's thread (invoker), on one thread (shared) or on three "
             + "(dedicated), or one that is already running (external). auto means shared with threading.mode=invoker, or with "
-            + "threading.mode=dedicated on more than two cores; otherwise invoker.")
+            + "threading.mode=dedicated on four or more cores; otherwise invoker.")
         .cost("invoker saves a thread switch but uses the Sequencer's time; dedicated needs three cores."));
 
     /** Clients of other processes at once. */

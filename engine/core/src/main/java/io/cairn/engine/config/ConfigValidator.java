@@ -5,7 +5,6 @@ import org.agrona.SystemUtil;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 import static io.cairn.engine.config.ConfigKeys.CLIENT_INFLIGHT_MAX;
 import static io.cairn.engine.config.ConfigKeys.CLUSTER_DRIVER;
@@ -20,9 +19,6 @@ import static io.cairn.engine.config.ConfigKeys.DURABILITY_GATHER;
 import static io.cairn.engine.config.ConfigKeys.DURABILITY_INTERVAL;
 import static io.cairn.engine.config.ConfigKeys.IDLE_APPLIER;
 import static io.cairn.engine.config.ConfigKeys.IDLE_DRIVER;
-import static io.cairn.engine.config.ConfigKeys.IDLE_SEQUENCER;
-import static io.cairn.engine.config.ConfigKeys.IDLE_SNAPSHOTTER;
-import static io.cairn.engine.config.ConfigKeys.IDLE_SYNCER;
 import static io.cairn.engine.config.ConfigKeys.INGRESS_RING_SIZE;
 import static io.cairn.engine.config.ConfigKeys.REPLY_RING_SIZE;
 import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_CHAIN_MAX;
@@ -120,16 +116,12 @@ final class ConfigValidator {
      *
      * @return one line each.
      */
-    static List<String> doubts(final EffectiveConfiguration configuration, final ProcessLimits limits) {
+    static List<String> doubts(final EffectiveConfiguration configuration) {
         final List<String> doubts = new ArrayList<>();
-        final int cores = limits.cores();
-        final List<ConfigKey> busy = runningAgents(configuration)
-            .filter(key -> configuration.choice(key, IdleKind.class) == IdleKind.BUSY_SPIN)
-            .toList();
-        if (busy.size() > cores) {
-            doubts.add(busy.size() + " busy-spinning threads (" + String.join(", ", busy.stream().map(ConfigKey::name).toList()) + ") on " + cores +
-                (cores == 1 ? " core" : " cores") + ": they take the cores from each other; use threading.mode=shared or idle strategies that park");
-        }
+        final ProcessLimits limits = configuration.limits();
+        ThreadChoice.of(configuration, false, true).warning()
+            .or(() -> ThreadChoice.of(configuration, true, true).warning().map(warning -> "on a cluster member, " + warning))
+            .ifPresent(doubts::add);
         final Durability durability = configuration.choice(DURABILITY, Durability.class);
         if (durability != Durability.GROUP && chosen(configuration, DURABILITY_GATHER)) {
             doubts.add(given(configuration, DURABILITY_GATHER) + " has no effect while durability=" + configuration.text(DURABILITY));
@@ -167,17 +159,6 @@ final class ConfigValidator {
         return switch (configuration.choice(CLUSTER_DRIVER, DriverMode.class)) {
             case SHARED, DEDICATED, AUTO -> true;
             case INVOKER, EXTERNAL -> false;
-        };
-    }
-
-    private static Stream<ConfigKey> runningAgents(final EffectiveConfiguration configuration) {
-        return switch (configuration.choice(THREADING_MODE, ThreadingMode.class)) {
-            case DEDICATED -> Stream.of(IDLE_SEQUENCER, IDLE_SYNCER, IDLE_APPLIER, IDLE_SNAPSHOTTER);
-            case SHARED, AUTO -> Stream.of(IDLE_SEQUENCER, IDLE_SYNCER, IDLE_SNAPSHOTTER);
-            case SINGLE, CALLERS -> configuration.choice(DURABILITY, Durability.class) == Durability.GROUP ?
-                Stream.of(IDLE_SEQUENCER, IDLE_SNAPSHOTTER) : Stream.of(IDLE_SEQUENCER, IDLE_SYNCER, IDLE_SNAPSHOTTER);
-            case INVOKER -> configuration.choice(DURABILITY, Durability.class) == Durability.GROUP ?
-                Stream.of(IDLE_SNAPSHOTTER) : Stream.of(IDLE_SYNCER, IDLE_SNAPSHOTTER);
         };
     }
 

@@ -163,12 +163,13 @@ public final class ConfigurationBuilder {
         LimitedDefaults.apply(settings, given, Runtime.getRuntime().maxMemory());
         BufferDefaults.apply(settings);
         RetentionDefaults.apply(settings);
-        ThreadChoice.explain(settings, given.cores());
 
         final List<String> warnings = new ArrayList<>();
-        final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, warnings);
+        final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings);
+        ProfileFit.apply(configuration, settings);
+        ThreadChoice.explain(configuration, settings);
         ConfigValidator.refuse(configuration);
-        warnings.addAll(ConfigValidator.doubts(configuration, given));
+        warnings.addAll(ConfigValidator.doubts(configuration));
         return configuration;
     }
 

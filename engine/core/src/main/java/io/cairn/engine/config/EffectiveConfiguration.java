@@ -12,11 +12,14 @@ import java.util.Map;
 public final class EffectiveConfiguration {
     private final String profileName;
     private final Map<ConfigKey, Setting> settings;
+    private final ProcessLimits limits;
     private final List<String> warnings;
 
-    EffectiveConfiguration(final String profileName, final Map<ConfigKey, Setting> settings, final List<String> warnings) {
+    EffectiveConfiguration(
+        final String profileName, final Map<ConfigKey, Setting> settings, final ProcessLimits limits, final List<String> warnings) {
         this.profileName = profileName;
         this.settings = settings;
+        this.limits = limits;
         this.warnings = warnings;
     }
 
@@ -60,6 +63,11 @@ public final class EffectiveConfiguration {
      */
     public String profileName() {
         return profileName;
+    }
+
+    /** The limits that the values were fitted to. */
+    ProcessLimits limits() {
+        return limits;
     }
 
     /**
@@ -189,13 +197,18 @@ public final class EffectiveConfiguration {
     }
 
     /**
-     * Every key with its value, origin, meaning and cost, for a person.
+     * The threads that were chosen, then every key with its value, origin, meaning and cost, for a person.
      *
      * @return some lines for each key.
      */
     public String explain() {
         final StringBuilder text = new StringBuilder(8192);
         text.append("profile ").append(profileName).append(": ").append(Profile.named(profileName).description()).append('\n');
+        text.append("\nthreads on ").append(ThreadChoice.coresText(limits.cores()))
+            .append(limits.cores() < limits.machineCores() ? " of the machine's " + limits.machineCores() : "").append('\n')
+            .append("    Single node: ").append(ThreadChoice.of(this, false, true)).append('\n')
+            .append("    Single node with a custom state machine: ").append(ThreadChoice.of(this, false, false)).append('\n')
+            .append("    Cluster member: ").append(ThreadChoice.of(this, true, true)).append('\n');
         ConfigKeys.all().forEach(key -> text.append('\n').append(explain(key)));
         warnings.forEach(warning -> text.append("\nwarning: ").append(warning).append('\n'));
         return text.toString();

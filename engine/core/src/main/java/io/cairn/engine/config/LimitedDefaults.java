@@ -4,21 +4,16 @@ import io.cairn.engine.config.EffectiveConfiguration.Layer;
 import io.cairn.engine.config.EffectiveConfiguration.Setting;
 import org.agrona.SystemUtil;
 
-import java.util.List;
 import java.util.Map;
 
-import static io.cairn.engine.config.ConfigKeys.IDLE_APPLIER;
-import static io.cairn.engine.config.ConfigKeys.IDLE_DRIVER;
-import static io.cairn.engine.config.ConfigKeys.IDLE_SEQUENCER;
 import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_READ_THREADS;
 import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
 import static io.cairn.engine.config.ConfigKeys.STATE_MEMORY_MAX;
 import static io.cairn.engine.config.ConfigKeys.STATE_STORAGE;
-import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
 
 /**
- * Defaults and values of a profile, made smaller where the process may have less than the machine has. What somebody chose stays as it is. A machine
- * without limits keeps everything.
+ * Defaults and values of a profile, made smaller where the process may have less than the machine has. A value that the user set is not changed.
+ * {@link ProfileFit} does the same for threading and idle strategies.
  */
 final class LimitedDefaults {
     /** Code, stacks and rings of a node, and the files of the media driver where it has two peers. */
@@ -42,7 +37,7 @@ final class LimitedDefaults {
         }
         defaults.limitScratchFile();
         if (limits.cores() < limits.machineCores()) {
-            defaults.limitThreads();
+            defaults.limitReadThreads();
         }
     }
 
@@ -60,27 +55,11 @@ final class LimitedDefaults {
         put(STATE_CACHE_SIZE, Math.max(1, bytes >> MIB_SHIFT) + "m", "memory limit of " + written(limits.memoryBytes()));
     }
 
-    /** Threads that never rest take from each other a core that they must share. */
-    private void limitThreads() {
-        final String origin = "limit of " + limits.cores() + (limits.cores() == 1 ? " core" : " cores");
+    private void limitReadThreads() {
+        final String origin = "limit of " + ThreadChoice.coresText(limits.cores());
         if (SNAPSHOT_READ_THREADS.parseLong(settings.get(SNAPSHOT_READ_THREADS).value()) > limits.cores()) {
             put(SNAPSHOT_READ_THREADS, Integer.toString(limits.cores()), origin);
         }
-        final List<ConfigKey> restless = List.of(IDLE_SEQUENCER, IDLE_APPLIER).stream().filter(this::isRestless).toList();
-        if (restless.size() > limits.cores()) {
-            restless.forEach(key -> put(key, ConfigKey.word(IdleKind.BACKOFF), origin));
-            if (isRestless(IDLE_DRIVER)) {
-                put(IDLE_DRIVER, ConfigKey.word(IdleKind.BACKOFF), origin);
-            }
-            if (ConfigKey.word(ThreadingMode.DEDICATED).equals(settings.get(THREADING_MODE).value())) {
-                put(THREADING_MODE, ConfigKey.word(ThreadingMode.SHARED), origin);
-            }
-        }
-    }
-
-    private boolean isRestless(final ConfigKey key) {
-        final String value = settings.get(key).value();
-        return ConfigKey.word(IdleKind.BUSY_SPIN).equals(value) || ConfigKey.word(IdleKind.YIELD).equals(value);
     }
 
     private void put(final ConfigKey key, final String value, final String origin) {

@@ -5,11 +5,13 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
  * What the system lets this process have, where that is less than what the machine has: a container's limits. Memory is that of the control groups of
  * the process, of either version, and of all groups around them that can be seen; cores are those that Java counts, which knows affinity and quotas.
+ * Java rounds a quota up; here it is rounded down, because a thread that spins on a fraction of a core gets the whole process throttled.
  *
  * @param memoryBytes  that the process and its neighbours in the group may take before they are throttled or killed; {@link #UNLIMITED} if none.
  * @param freeBytes    of these, what is not taken, or taken by cached files only.
@@ -51,40 +53,66 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
      * @return what is not told is not limited.
      */
     public static ProcessLimits of(final Path system) {
-        final int cores = Runtime.getRuntime().availableProcessors();
+        return of(system, Runtime.getRuntime().availableProcessors());
+    }
+
+    static ProcessLimits of(final Path system, final int javaCores) {
+        final double quota = groups(system, "cpu").stream().mapToDouble(ProcessLimits::quotaCores).min().orElse(Double.POSITIVE_INFINITY);
+        // Any other count comes from the affinity mask or from -XX:ActiveProcessorCount.
+        final int cores = Math.ceil(quota) == javaCores ? Math.max(1, (int)quota) : javaCores;
         final int machineCores = (int)lines(system.resolve("proc/cpuinfo")).stream().filter(line -> line.startsWith("processor")).count();
         final long total = lines(system.resolve("proc/meminfo")).stream().filter(line -> line.startsWith("MemTotal:"))
             .mapToLong(line -> number(line.replaceAll("[^0-9]", "")) * KIB).findFirst().orElse(UNLIMITED);
         ProcessLimits limits = none(cores);
-        for (final String group : lines(system.resolve("proc/self/cgroup"))) {
-            final String[] fields = group.split(":", 3);
-            if (fields.length == 3 && (fields[1].isEmpty() || List.of(fields[1].split(",")).contains("memory"))) {
-                limits = limits.within(system, fields[1].isEmpty(), fields[2]);
-            }
+        for (final Path group : groups(system, "memory")) {
+            limits = limits.narrowed(group);
         }
         final boolean isLimited = limits.memoryBytes < total;
         return new ProcessLimits(
-            isLimited ? limits.memoryBytes : UNLIMITED, isLimited ? limits.freeBytes : UNLIMITED, cores, Math.max(cores, machineCores));
+            isLimited ? limits.memoryBytes : UNLIMITED, isLimited ? limits.freeBytes : UNLIMITED, cores, Math.max(javaCores, machineCores));
     }
 
-    /** The narrowest of a group and those around it. A container sees its own group as the root, or the machine's tree from its own group on. */
-    private ProcessLimits within(final Path system, final boolean isUnified, final String path) {
-        ProcessLimits narrowest = this;
+    /** The directories of the process's groups that may have this controller, and of the groups around them. */
+    private static List<Path> groups(final Path system, final String controller) {
+        final List<Path> groups = new ArrayList<>();
+        for (final String group : lines(system.resolve("proc/self/cgroup"))) {
+            final String[] fields = group.split(":", 3);
+            if (fields.length == 3 && (fields[1].isEmpty() || List.of(fields[1].split(",")).contains(controller))) {
+                groups.addAll(ancestry(system, controller, fields[1].isEmpty(), fields[2]));
+            }
+        }
+        return groups;
+    }
+
+    /** A group and those around it. A container sees its own group as the root, or the machine's tree from its own group on. */
+    private static List<Path> ancestry(final Path system, final String controller, final boolean isUnified, final String path) {
+        final List<Path> groups = new ArrayList<>();
         for (final String mount : lines(system.resolve("proc/self/mountinfo"))) {
             final String[] fields = mount.split(" ");
             final int dash = List.of(fields).indexOf("-");
             final boolean isMeant = dash > POINT_FIELD && fields.length > dash + 3 && (isUnified ? "cgroup2".equals(fields[dash + 1]) :
-                "cgroup".equals(fields[dash + 1]) && List.of(fields[dash + 3].split(",")).contains("memory"));
+                "cgroup".equals(fields[dash + 1]) && List.of(fields[dash + 3].split(",")).contains(controller));
             if (isMeant) {
                 final String root = "/".equals(fields[ROOT_FIELD]) ? "" : fields[ROOT_FIELD];
                 final Path top = system.resolve(fields[POINT_FIELD].substring(1));
                 final Path group = path.startsWith(root) ? top.resolve(path.substring(root.length()).replaceFirst("^/+", "")).normalize() : top;
                 for (Path at = group.startsWith(top) ? group : top; at.startsWith(top); at = at.getParent()) {
-                    narrowest = narrowest.narrowed(at);
+                    groups.add(at);
                 }
             }
         }
-        return narrowest;
+        return groups;
+    }
+
+    /** Version 2 has quota and period in one file, version 1 in two. No quota is written as {@code max} or -1. */
+    private static double quotaCores(final Path group) {
+        final String[] both = String.join("", lines(group.resolve("cpu.max"))).split(" ");
+        final long quota = both.length == 2 ? number(both[0]) : first(group.resolve("cpu.cfs_quota_us"));
+        if (quota == UNLIMITED) {
+            return Double.POSITIVE_INFINITY;
+        }
+        final long period = both.length == 2 ? number(both[1]) : first(group.resolve("cpu.cfs_period_us"));
+        return period == UNLIMITED ? Double.POSITIVE_INFINITY : (double)quota / period;
     }
 
     private ProcessLimits narrowed(final Path group) {

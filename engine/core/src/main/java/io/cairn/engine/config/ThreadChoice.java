@@ -2,28 +2,69 @@ package io.cairn.engine.config;
 
 import io.cairn.engine.config.EffectiveConfiguration.Setting;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+import static io.cairn.engine.config.ConfigKeys.CLUSTER_DRIVER;
+import static io.cairn.engine.config.ConfigKeys.DURABILITY;
+import static io.cairn.engine.config.ConfigKeys.IDLE_APPLIER;
+import static io.cairn.engine.config.ConfigKeys.IDLE_DRIVER;
+import static io.cairn.engine.config.ConfigKeys.IDLE_SEQUENCER;
+import static io.cairn.engine.config.ConfigKeys.IDLE_SNAPSHOTTER;
+import static io.cairn.engine.config.ConfigKeys.IDLE_SYNCER;
+import static io.cairn.engine.config.ConfigKeys.SYNCER_THREAD;
+import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
 
 /**
- * What {@code threading.mode=auto} comes to. Threads that want more cores than there are wait for time slices, which are milliseconds where a force
- * takes a tenth of one: so on few cores whoever waits for a command does what it takes, the force too. With more cores the next commands are taken
- * while the last ones are forced. A member sends entries while its own force is under way, and hears the others.
+ * The threads of one node: {@code auto} resolved for the cores of its configuration, and which threads spin. The engine, its warning and the tools
+ * all read this class. Immutable, any thread.
+ * <p>
+ * Threads that outnumber the cores wait for time slices of milliseconds. So on one or two cores the waiting caller runs the engine, fsync included.
+ * With more cores, and on a member, the Syncer has its own thread, so that commands and messages are handled during an fsync.
  */
 public final class ThreadChoice {
-    /** One for the client, one for the engine. */
-    private static final int FEW_CORES = 2;
+    /** The Sequencer, the Applier and the application. */
+    static final int DEDICATED_CORES_MIN = 3;
+    static final List<ConfigKey> IDLE_KEYS = List.of(IDLE_SEQUENCER, IDLE_APPLIER, IDLE_SYNCER, IDLE_SNAPSHOTTER, IDLE_DRIVER);
 
-    private ThreadChoice() {
+    private static final int DEDICATED_DRIVER_THREADS = 3;
+
+    private final EffectiveConfiguration configuration;
+    private final boolean isMember;
+    private final Durability durability;
+    private final ThreadingMode mode;
+
+    private ThreadChoice(final EffectiveConfiguration configuration, final boolean isMember, final boolean isMovable) {
+        this.configuration = configuration;
+        this.isMember = isMember;
+        durability = configuration.choice(DURABILITY, Durability.class);
+        mode = of(configuration.choice(THREADING_MODE, ThreadingMode.class), durability, configuration.limits().cores(), isMember, isMovable);
     }
 
     /**
-     * @param configured what was asked for.
+     * Resolves the threads of a node.
+     *
+     * @param configuration of the node; it knows the cores.
+     * @param isMember      true for a member of a cluster.
+     * @param isMovable     true if any thread may run the state machine, as with the key-value machine. A custom one may rely on a single thread.
+     * @return the threads that such a node runs.
+     */
+    public static ThreadChoice of(final EffectiveConfiguration configuration, final boolean isMember, final boolean isMovable) {
+        return new ThreadChoice(configuration, isMember, isMovable);
+    }
+
+    /**
+     * The rule behind {@link #mode()}.
+     *
+     * @param configured the value of {@code threading.mode}.
      * @param durability of the node.
      * @param cores      that the process may use.
-     * @param isMember   of a cluster.
-     * @param isMovable  whether any thread may run the state machine; one of a user's own may count on always the same.
-     * @return what was asked for, or what fits.
+     * @param isMember   true for a member of a cluster.
+     * @param isMovable  true if any thread may run the state machine.
+     * @return the mode in effect, never {@code auto}.
      */
     public static ThreadingMode of(
         final ThreadingMode configured, final Durability durability, final int cores, final boolean isMember, final boolean isMovable) {
@@ -33,46 +74,135 @@ public final class ThreadChoice {
         if (configured != ThreadingMode.AUTO) {
             return configured;
         }
-        if (isMember || cores > FEW_CORES) {
+        if (isMember || cores >= DEDICATED_CORES_MIN) {
             return ThreadingMode.SHARED;
         }
         return isMovable ? ThreadingMode.CALLERS : durability == Durability.GROUP ? ThreadingMode.SINGLE : ThreadingMode.SHARED;
     }
 
     /**
-     * A member whose thread receives its messages by itself waits for no other, and can sleep until one comes; a driver thread has to poll. So the
-     * driver gets a thread only where every agent has a thread and cores allow it, or where the application runs the Sequencer, at unknown times.
+     * The rule behind {@link #driver()}. A Sequencer that runs the media driver can sleep until a message arrives, whereas a driver thread has to
+     * poll. So the driver gets a thread only if it and every agent have a core, or if the application runs the Sequencer at unknown times.
      *
-     * @param configured what was asked for.
+     * @param configured the value of {@code cluster.driver}.
      * @param mode       of the node's threads.
      * @param cores      that the process may use.
-     * @return what was asked for, or who runs the media driver where that was left open.
+     * @return the driver mode in effect, never {@code auto}.
      */
     public static DriverMode driverOf(final DriverMode configured, final ThreadingMode mode, final int cores) {
         if (configured != DriverMode.AUTO) {
             return configured;
         }
-        return mode == ThreadingMode.INVOKER || mode == ThreadingMode.DEDICATED && cores > FEW_CORES ? DriverMode.SHARED : DriverMode.INVOKER;
+        final boolean hasCore = mode == ThreadingMode.DEDICATED && cores > DEDICATED_CORES_MIN;
+        return mode == ThreadingMode.INVOKER || hasCore ? DriverMode.SHARED : DriverMode.INVOKER;
     }
 
-    /** Says behind the value what it comes to. */
-    static void explain(final Map<ConfigKey, Setting> settings, final int cores) {
-        final String onCores = " on " + cores + (cores == 1 ? " core: " : " cores: ");
-        final Setting driver = settings.get(ConfigKeys.CLUSTER_DRIVER);
-        final Setting mode = settings.get(ConfigKeys.THREADING_MODE);
-        if (ConfigKey.word(DriverMode.AUTO).equals(driver.value())) {
-            final ThreadingMode configured =
-                Stream.of(ThreadingMode.values()).filter(each -> ConfigKey.word(each).equals(mode.value())).findFirst().orElse(ThreadingMode.AUTO);
-            final DriverMode choice = driverOf(DriverMode.AUTO, configured, cores);
-            settings.put(
-                ConfigKeys.CLUSTER_DRIVER, new Setting(driver.value(), driver.origin() + ";" + onCores + ConfigKey.word(choice), driver.layer()));
+    /** @return the cores that the choice was made for. */
+    public int cores() {
+        return configuration.limits().cores();
+    }
+
+    /** @return the threading mode in effect, never {@code auto}. */
+    public ThreadingMode mode() {
+        return mode;
+    }
+
+    /** @return who runs the media driver of a member, never {@code auto}. */
+    public DriverMode driver() {
+        return driverOf(configuration.choice(CLUSTER_DRIVER, DriverMode.class), mode, cores());
+    }
+
+    /**
+     * Only under {@code group}, where a command waits for the fsync anyway. At the other levels an fsync must not hold up commands.
+     *
+     * @return true if the thread that appends to the log also fsyncs it.
+     */
+    public boolean syncsInline() {
+        return mode != ThreadingMode.DEDICATED && mode != ThreadingMode.SHARED && durability == Durability.GROUP &&
+            !configuration.bool(SYNCER_THREAD);
+    }
+
+    /**
+     * Polling would use up a CPU quota, and {@code idle.sequencer=park} asks for the least processor time.
+     *
+     * @return true if a thread may poll a fast device instead of sleeping.
+     */
+    public boolean pollsDevices() {
+        return cores() == configuration.limits().machineCores() && configuration.choice(IDLE_SEQUENCER, IdleKind.class) != IdleKind.PARK;
+    }
+
+    /** @return the number of threads that keep a core busy while the node is idle: those with {@code busy-spin} or {@code yield}. */
+    public int spinningThreads() {
+        return spinningKeys().stream().mapToInt(this::threads).sum();
+    }
+
+    /** @return one line with the remedy, if the spinning threads leave no core for the application. */
+    public Optional<String> warning() {
+        final int count = spinningThreads();
+        if (count < cores()) {
+            return Optional.empty();
         }
-        if (!ConfigKey.word(ThreadingMode.AUTO).equals(mode.value())) {
-            return;
+        final String keys = spinningKeys().stream().map(key -> key + "=" + configuration.text(key)).collect(Collectors.joining(", "));
+        return Optional.of(count + (count == 1 ? " spinning thread (" : " spinning threads (") + keys + ") and the application share " +
+            coresText(cores()) + ", so commands can wait for milliseconds: use backoff instead, or give the process " + coresText(count + 1));
+    }
+
+    /** @return for example {@code dedicated, media driver shared, 3 spinning threads (sequencer, applier, driver)}. */
+    @Override
+    public String toString() {
+        final List<String> parts = new ArrayList<>(List.of(ConfigKey.word(mode)));
+        if (isMember) {
+            parts.add("media driver " + ConfigKey.word(driver()));
         }
-        final boolean isForcing = ConfigKey.word(Durability.GROUP).equals(settings.get(ConfigKeys.DURABILITY).value());
-        final String own = isForcing ? "single" : "shared";
-        final String choice = cores <= FEW_CORES ? "callers; in a cluster shared, with a state machine of one's own " + own : "shared";
-        settings.put(ConfigKeys.THREADING_MODE, new Setting(mode.value(), mode.origin() + ";" + onCores + choice, mode.layer()));
+        final int count = spinningThreads();
+        final String agents = spinningKeys().stream().map(key -> key.name().substring("idle.".length())).collect(Collectors.joining(", "));
+        parts.add(count == 0 ? "no spinning threads" : count + (count == 1 ? " spinning thread (" : " spinning threads (") + agents + ")");
+        return String.join(", ", parts);
+    }
+
+    private List<ConfigKey> spinningKeys() {
+        return IDLE_KEYS.stream().filter(key -> spins(key) && threads(key) > 0).toList();
+    }
+
+    /** Whether the idle strategy of this key never parks. */
+    boolean spins(final ConfigKey idleKey) {
+        final IdleKind kind = configuration.choice(idleKey, IdleKind.class);
+        return kind == IdleKind.BUSY_SPIN || kind == IdleKind.YIELD;
+    }
+
+    /** The number of threads that use the idle strategy of this key. */
+    int threads(final ConfigKey idleKey) {
+        if (idleKey == IDLE_DRIVER) {
+            return !isMember ? 0 : driver() == DriverMode.DEDICATED ? DEDICATED_DRIVER_THREADS : driver() == DriverMode.SHARED ? 1 : 0;
+        }
+        final boolean hasThread = idleKey == IDLE_SNAPSHOTTER ||
+            idleKey == IDLE_SEQUENCER && mode != ThreadingMode.INVOKER ||
+            idleKey == IDLE_APPLIER && mode == ThreadingMode.DEDICATED ||
+            idleKey == IDLE_SYNCER && !syncsInline();
+        return hasThread ? 1 : 0;
+    }
+
+    /** Appends what {@code auto} resolves to, to the origins in {@code settings}, which back {@code configuration}. */
+    static void explain(final EffectiveConfiguration configuration, final Map<ConfigKey, Setting> settings) {
+        final ThreadChoice node = of(configuration, false, true);
+        final ThreadChoice member = of(configuration, true, true);
+        final String onCores = "; on " + coresText(node.cores()) + ": ";
+        if (configuration.choice(CLUSTER_DRIVER, DriverMode.class) == DriverMode.AUTO) {
+            append(settings, CLUSTER_DRIVER, onCores + ConfigKey.word(member.driver()));
+        }
+        if (configuration.choice(THREADING_MODE, ThreadingMode.class) == ThreadingMode.AUTO) {
+            final String others = member.mode == node.mode ? "" : "; in a cluster " + ConfigKey.word(member.mode) +
+                ", with a state machine of one's own " + ConfigKey.word(of(configuration, false, false).mode);
+            append(settings, THREADING_MODE, onCores + ConfigKey.word(node.mode) + others);
+        }
+    }
+
+    private static void append(final Map<ConfigKey, Setting> settings, final ConfigKey key, final String text) {
+        final Setting setting = settings.get(key);
+        settings.put(key, new Setting(setting.value(), setting.origin() + text, setting.layer()));
+    }
+
+    static String coresText(final int count) {
+        return count + (count == 1 ? " core" : " cores");
     }
 }

@@ -23,8 +23,8 @@ import io.cairn.wal.SegmentAllocator;
 import org.agrona.concurrent.Agent;
 
 /**
- * Which agents run on which thread, and how that thread waits for work. A threading mode is what {@link #compose} makes of it, and nothing else: the
- * agents are the same in all of them.
+ * Builds the threads that {@link ThreadChoice} has resolved: which agents run on each, and how it waits for work. The agents are the same in all
+ * modes.
  */
 final class Threading {
     private static final int INVOKED_TIMED_EVERY = 16;
@@ -36,6 +36,7 @@ final class Threading {
     private final Durability durability;
     private final CombinerLock combinerLock = new CombinerLock();
     private final Wakeup sequencerWakeup;
+    private final ThreadChoice choice;
     private final Wakeup applierWakeup;
     private final Wakeup syncerWakeup;
 
@@ -49,12 +50,8 @@ final class Threading {
         this.reports = reports;
         configuration = settings.configuration();
         durability = configuration.choice(ConfigKeys.DURABILITY, Durability.class);
-        mode = ThreadChoice.of(
-            configuration.choice(ConfigKeys.THREADING_MODE, ThreadingMode.class),
-            durability,
-            Runtime.getRuntime().availableProcessors(),
-            transport != null,
-            settings.stateMachineSupplier() == NodeSettings.KEY_VALUE_MACHINE);
+        choice = settings.threads();
+        mode = choice.mode();
         final boolean isParking = mode != ThreadingMode.INVOKER && parks(ConfigKeys.IDLE_SEQUENCER);
         sequencerWakeup = mode == ThreadingMode.CALLERS && isParking ? new Wakeup(combinerLock) :
             new Wakeup(isParking, transport == null ? null : transport.sleeper());
@@ -88,13 +85,8 @@ final class Threading {
         return syncerWakeup;
     }
 
-    /**
-     * Under {@code group} the one thread that a command passes forces inline, since the command waits for that anyway, unless it drives several
-     * members, whose forces could overlap; at the other levels nothing waits for a force, and sealing a full segment must not hold up commands, so
-     * the Syncer keeps its thread.
-     */
     boolean isSyncerThreaded() {
-        return settings.backgroundThreads() && !settings.syncsInline(mode);
+        return settings.backgroundThreads() && !choice.syncsInline();
     }
 
     /**

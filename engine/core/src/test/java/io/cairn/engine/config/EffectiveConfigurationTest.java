@@ -191,14 +191,6 @@ class EffectiveConfigurationTest {
     }
 
     @Test
-    void shouldWarnWhenThereAreMoreBusyThreadsThanCores() {
-        assertEquals(List.of(), builder().profile("low-latency").cores(2).conclude().warnings());
-        assertEquals(List.of("2 busy-spinning threads (idle.sequencer, idle.applier) on 1 core: they take the cores from each other; " +
-            "use threading.mode=shared or idle strategies that park"), builder().profile("low-latency").cores(1).conclude().warnings());
-        assertEquals(List.of(), builder().profile("low-latency").cores(1).set(ConfigKeys.THREADING_MODE, ThreadingMode.SHARED).conclude().warnings());
-    }
-
-    @Test
     void shouldWarnWhenAChosenValueHasNoEffect() {
         assertEquals(List.of("durability.interval=5ms (code) has no effect while durability=group"),
             builder().set(ConfigKeys.DURABILITY_INTERVAL, "5ms").conclude().warnings());

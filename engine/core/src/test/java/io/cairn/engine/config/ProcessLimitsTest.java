@@ -104,13 +104,38 @@ class ProcessLimitsTest {
     }
 
     @Test
-    void shouldNotSpinWhereThreadsMustShareTheCoreTheyMayUse() {
-        final EffectiveConfiguration limited = concluded(new ProcessLimits(ProcessLimits.UNLIMITED, ProcessLimits.UNLIMITED, 1, 8), "low-latency");
-        assertEquals("shared", limited.text(ConfigKeys.THREADING_MODE));
+    void shouldFitAProfileToTheLimitAndNotToTheMachine() {
+        final EffectiveConfiguration limited = concluded(new ProcessLimits(ProcessLimits.UNLIMITED, ProcessLimits.UNLIMITED, 2, 8), "low-latency");
+        assertEquals("auto", limited.text(ConfigKeys.THREADING_MODE));
         assertEquals("backoff", limited.text(ConfigKeys.IDLE_SEQUENCER));
-        assertEquals("limit of 1 core", limited.setting(ConfigKeys.IDLE_SEQUENCER).origin());
+        assertEquals("profile low-latency uses busy-spin from 3 cores on, but the process is limited to 2",
+            limited.setting(ConfigKeys.IDLE_SEQUENCER).origin());
         assertEquals(List.of(), limited.warnings());
-        final EffectiveConfiguration enough = concluded(new ProcessLimits(ProcessLimits.UNLIMITED, ProcessLimits.UNLIMITED, 2, 8), "low-latency");
+        final EffectiveConfiguration enough = concluded(new ProcessLimits(ProcessLimits.UNLIMITED, ProcessLimits.UNLIMITED, 3, 8), "low-latency");
         assertEquals("busy-spin", enough.text(ConfigKeys.IDLE_SEQUENCER));
+    }
+
+    @Test
+    void shouldRoundACpuQuotaOfTheSecondVersionDown() throws IOException {
+        given("proc/self/cgroup", "0::/pod/app\n");
+        given("proc/self/mountinfo", "41 31 0:38 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n");
+        given("sys/fs/cgroup/pod/app/cpu.max", "max 100000\n");
+        assertEquals(3, ProcessLimits.of(system, 3).cores());
+        given("sys/fs/cgroup/pod/cpu.max", "210000 100000\n");
+        assertEquals(2, ProcessLimits.of(system, 3).cores());
+        assertEquals(8, ProcessLimits.of(system, 8).cores(), "-XX:ActiveProcessorCount wins");
+        given("sys/fs/cgroup/pod/app/cpu.max", "50000 100000\n");
+        assertEquals(1, ProcessLimits.of(system, 1).cores());
+    }
+
+    @Test
+    void shouldRoundACpuQuotaOfTheFirstVersionDown() throws IOException {
+        given("proc/self/cgroup", "5:cpu,cpuacct:/docker/ab\n");
+        given("proc/self/mountinfo", "35 31 0:32 /docker/ab /sys/fs/cgroup/cpu ro,relatime - cgroup cgroup rw,cpu,cpuacct\n");
+        given("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+        given("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
+        assertEquals(4, ProcessLimits.of(system, 4).cores());
+        given("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "350000\n");
+        assertEquals(3, ProcessLimits.of(system, 4).cores());
     }
 }

@@ -34,7 +34,7 @@ class ThreadChoiceTest {
     @ParameterizedTest
     @CsvSource({
         "1,AUTO,SHARED,INVOKER", "2,AUTO,AUTO,INVOKER", "4,AUTO,AUTO,INVOKER", "16,AUTO,DEDICATED,SHARED", "2,AUTO,INVOKER,SHARED",
-        "2,AUTO,DEDICATED,INVOKER", "2,SHARED,AUTO,SHARED", "16,INVOKER,AUTO,INVOKER", "2,EXTERNAL,AUTO,EXTERNAL"})
+        "2,AUTO,DEDICATED,INVOKER", "3,AUTO,DEDICATED,INVOKER", "2,SHARED,AUTO,SHARED", "16,INVOKER,AUTO,INVOKER", "2,EXTERNAL,AUTO,EXTERNAL"})
     void shouldReceiveMessagesOnTheThreadThatWantsThemUnlessEveryAgentHasACore(
         final int cores, final DriverMode configured, final ThreadingMode mode, final DriverMode expected) {
         assertEquals(expected, ThreadChoice.driverOf(configured, mode, cores));

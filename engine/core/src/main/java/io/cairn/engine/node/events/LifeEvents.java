@@ -53,7 +53,7 @@ public final class LifeEvents {
     }
 
     /**
-     * The node runs without a native feature, or with an unsupported library.
+     * The node runs without a native feature, with an unsupported library, or with too few cores for its settings.
      *
      * @param text what is affected, the cause and the remedy.
      */

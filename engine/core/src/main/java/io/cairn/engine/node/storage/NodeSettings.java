@@ -1,9 +1,7 @@
 package io.cairn.engine.node.storage;
 
-import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.config.ThreadingMode;
+import io.cairn.engine.config.ThreadChoice;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.StorageIo;
@@ -64,9 +62,8 @@ public record NodeSettings(
         return nanoClock instanceof SimulationHooks hooks ? hooks : SimulationHooks.NONE;
     }
 
-    /** Whether the thread that appends to the log also fsyncs it, in a mode other than {@code auto}. */
-    public boolean syncsInline(final ThreadingMode mode) {
-        return (mode == ThreadingMode.INVOKER || mode == ThreadingMode.SINGLE || mode == ThreadingMode.CALLERS) &&
-            configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP && !configuration.bool(ConfigKeys.SYNCER_THREAD);
+    /** @return the threads of this node. */
+    public ThreadChoice threads() {
+        return ThreadChoice.of(configuration, member, stateMachineSupplier == KEY_VALUE_MACHINE);
     }
 }

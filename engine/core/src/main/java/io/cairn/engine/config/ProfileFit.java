@@ -1,0 +1,93 @@
+package io.cairn.engine.config;
+
+import io.cairn.engine.config.EffectiveConfiguration.Layer;
+import io.cairn.engine.config.EffectiveConfiguration.Setting;
+
+import java.util.List;
+import java.util.Map;
+
+import static io.cairn.engine.config.ConfigKeys.IDLE_APPLIER;
+import static io.cairn.engine.config.ConfigKeys.IDLE_DRIVER;
+import static io.cairn.engine.config.ConfigKeys.IDLE_SNAPSHOTTER;
+import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
+import static io.cairn.engine.config.ConfigKeys.WAL_PRETOUCH;
+import static io.cairn.engine.config.ConfigKeys.WAL_SEGMENTS_AHEAD;
+import static io.cairn.engine.config.ThreadChoice.DEDICATED_CORES_MIN;
+
+/**
+ * Replaces those values of a profile that need more cores than the process has with the defaults, and records the reason as their origin. One core
+ * is left for the application. A value that the user set is never changed; its spinning threads get their cores first.
+ */
+final class ProfileFit {
+    /** More background work pays off only if it does not take the core of a caller. */
+    private static final List<ConfigKey> BACKGROUND_KEYS = List.of(IDLE_SNAPSHOTTER, WAL_SEGMENTS_AHEAD, WAL_PRETOUCH);
+
+    private final EffectiveConfiguration configuration;
+    private final Map<ConfigKey, Setting> settings;
+    private final ProcessLimits limits;
+
+    private ProfileFit(final EffectiveConfiguration configuration, final Map<ConfigKey, Setting> settings) {
+        this.configuration = configuration;
+        this.settings = settings;
+        limits = configuration.limits();
+    }
+
+    /** Changes {@code settings}, which back {@code configuration}. */
+    static void apply(final EffectiveConfiguration configuration, final Map<ConfigKey, Setting> settings) {
+        final ProfileFit fit = new ProfileFit(configuration, settings);
+        fit.fitMode();
+        fit.fitSpinning();
+    }
+
+    private void fitMode() {
+        final ThreadChoice wanted = threads();
+        // idle.applier has an effect in dedicated mode only.
+        final boolean userSpinsApplier = !isFromProfile(IDLE_APPLIER) && wanted.spins(IDLE_APPLIER);
+        if (wanted.mode() == ThreadingMode.DEDICATED && isFromProfile(THREADING_MODE) && limits.cores() < DEDICATED_CORES_MIN && !userSpinsApplier) {
+            giveUp(THREADING_MODE, DEDICATED_CORES_MIN);
+            BACKGROUND_KEYS.stream().filter(this::isFromProfile).forEach(key -> giveUp(key, DEDICATED_CORES_MIN));
+        }
+    }
+
+    /** The agents spin all or none, because a command passes each of them. The media driver comes after them. */
+    private void fitSpinning() {
+        final ThreadChoice wanted = threads();
+        final boolean isDriverOpen = isFromProfile(IDLE_DRIVER) && wanted.spins(IDLE_DRIVER);
+        final int driverThreads = isDriverOpen ? wanted.threads(IDLE_DRIVER) : 0;
+        final int agentCores = Math.max(wanted.spinningThreads() - driverThreads + 1, coresMinForSpinning());
+        if (agentCores > limits.cores()) {
+            ThreadChoice.IDLE_KEYS.stream().filter(key -> key != IDLE_DRIVER && isFromProfile(key) && wanted.spins(key))
+                .forEach(key -> giveUp(key, agentCores));
+        }
+        final int allCores = agentCores + Math.max(1, driverThreads);
+        if (isDriverOpen && allCores > limits.cores()) {
+            giveUp(IDLE_DRIVER, allCores);
+        }
+    }
+
+    /** On two cores a spinning thread would compete with the callers that run the engine, or with the other agent. */
+    private int coresMinForSpinning() {
+        return switch (configuration.choice(THREADING_MODE, ThreadingMode.class)) {
+            case AUTO, CALLERS, DEDICATED -> DEDICATED_CORES_MIN;
+            case SHARED, SINGLE, INVOKER -> 1;
+        };
+    }
+
+    /** Those of a member, which has every thread that a single node has. */
+    private ThreadChoice threads() {
+        return ThreadChoice.of(configuration, true, true);
+    }
+
+    private boolean isFromProfile(final ConfigKey key) {
+        return settings.get(key).layer() == Layer.PROFILE;
+    }
+
+    private void giveUp(final ConfigKey key, final int coresNeeded) {
+        final Setting wanted = settings.get(key);
+        if (!wanted.value().equals(key.defaultValue())) {
+            final String origin = wanted.origin() + " uses " + wanted.value() + " from " + coresNeeded + " cores on, but " +
+                (limits.cores() < limits.machineCores() ? "the process is limited to " : "the machine has ") + limits.cores();
+            settings.put(key, new Setting(key.defaultValue(), origin, Layer.PROFILE));
+        }
+    }
+}
