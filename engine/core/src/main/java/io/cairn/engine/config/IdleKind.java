@@ -8,7 +8,7 @@ public enum IdleKind {
     BUSY_SPIN,
     /** Yields the core to whoever else is runnable, then looks again. */
     YIELD,
-    /** Spins, then yields, then parks for longer and longer, up to about a millisecond. */
+    /** Spins, then yields, then parks. Under a light load the agents park at once. */
     BACKOFF,
     /** Parks for a fixed short time: the least processor time, the longest wake-up. */
     PARK

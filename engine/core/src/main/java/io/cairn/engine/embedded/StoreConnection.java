@@ -312,7 +312,7 @@ final class StoreConnection {
             call.waiter = Thread.currentThread();
         } else if (call.isBlocking() && (call.isSent || round.get() == IDLE) && client.lend() > 0) {
             return 0;
-        } else if (isRemote || idleCount >= SPINS + YIELDS || areRepliesSlow && call.isSent && client.inFlight() >= Math.max(2, CORES)) {
+        } else if (isRemote || idleCount >= SPINS + YIELDS || areRepliesSlow && call.isSent && !isPollingWorthwhile()) {
             call.waiter = Thread.currentThread();
             client.wakeEngine();
         } else if (idleCount < SPINS) {
@@ -321,6 +321,11 @@ final class StoreConnection {
             return SPINS + YIELDS;
         }
         return idleCount + 1;
+    }
+
+    /** Polling through an fsync saves a wake-up, but needs a core for each caller, and is not worth one under a light load. */
+    private boolean isPollingWorthwhile() {
+        return client.inFlight() < Math.max(2, CORES) && !client.channel().isLoadLight();
     }
 
     /** One step of a wait that nobody signals. In invoker mode it does the engine's work. @return the next idle count. */

@@ -252,6 +252,7 @@ public final class Pipeline implements AutoCloseable {
     /** @return the channel of a new client in this process. */
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
+        channel.loadGauge(threading.callerGauge());
         if (lent != null) {
             channel.direct(new DirectCommand(channel.id(), this::lend));
             channel.blockedCallers(gathersCallers() ? new BlockedCallers() : null);

@@ -14,6 +14,8 @@ import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.EngineStatistics.AgentRole;
+import io.cairn.engine.pipeline.link.GaugingIdleStrategy;
+import io.cairn.engine.pipeline.link.LoadGauge;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.link.WakeupIdleStrategy;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
@@ -21,6 +23,8 @@ import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
 import io.cairn.engine.pipeline.syncer.SyncerAgent;
 import io.cairn.wal.SegmentAllocator;
 import org.agrona.concurrent.Agent;
+import org.agrona.concurrent.IdleStrategy;
+import org.agrona.concurrent.SystemNanoClock;
 
 /**
  * Builds the threads that {@link ThreadChoice} has resolved: which agents run on each, and how it waits for work. The agents are the same in all
@@ -32,11 +36,12 @@ final class Threading {
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
     private final AgentReports reports;
+    private final ThreadChoice choice;
     private final ThreadingMode mode;
     private final Durability durability;
     private final CombinerLock combinerLock = new CombinerLock();
+    private final LoadGauge gauge = new LoadGauge();
     private final Wakeup sequencerWakeup;
-    private final ThreadChoice choice;
     private final Wakeup applierWakeup;
     private final Wakeup syncerWakeup;
 
@@ -66,6 +71,11 @@ final class Threading {
     /** @return who drives, where threads of the application do. */
     CombinerLock combinerLock() {
         return combinerLock;
+    }
+
+    /** @return the gauge by which callers decide whether to poll for a reply; null if they run the engine, and so must be ready to take over. */
+    LoadGauge callerGauge() {
+        return mode == ThreadingMode.CALLERS ? null : gauge;
     }
 
     /** @return true where Sequencer and Applier share a thread. */
@@ -122,23 +132,27 @@ final class Threading {
         final WakeupIdleStrategy sequencerIdle = new WakeupIdleStrategy(
             sequencerWakeup,
             configuration.choice(ConfigKeys.IDLE_SEQUENCER, IdleKind.class),
-            sequencerWakeup.isWokenByMessages() ? new MemberPark(sequencer, settings.nanoClock()) : park);
+            sequencerWakeup.isWokenByMessages() ? new MemberPark(sequencer, settings.nanoClock()) : park)
+            .parkingOnLightLoad(gauge);
+        // A spinning Sequencer reports no waits, so the load never counts as light.
+        final IdleStrategy gauging = sequencerIdle.parks() ?
+            new GaugingIdleStrategy(sequencerIdle, gauge, path.positions(), SystemNanoClock.INSTANCE, settings.member()) : sequencerIdle;
         final Agent combined =
             new CombinedAgents(mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer, applier, between);
         return switch (mode) {
             case INVOKER -> threads.invoke(invoked(combined));
-            case SINGLE, SHARED -> threads.add(new SignallingAgent(failStop(combined, AgentRole.SEQUENCER), path.clients()), sequencerIdle);
+            case SINGLE, SHARED -> threads.add(new SignallingAgent(failStop(combined, AgentRole.SEQUENCER), path.clients()), gauging);
             case CALLERS -> {
                 final FailStopAgent engine = invoked(combined);
-                yield threads.add(new SignallingAgent(new CombinerAgent(engine, combinerLock, sequencerIdle, park), path.clients()), sequencerIdle)
+                yield threads.add(new SignallingAgent(new CombinerAgent(engine, combinerLock, sequencerIdle, park), path.clients()), gauging)
                     .lend(engine);
             }
             default -> threads
                 .add(new SignallingAgent(failStop(applier, AgentRole.APPLIER), path.clients()), new WakeupIdleStrategy(
                     applierWakeup,
                     configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class),
-                    new IdlePark(settings, path, reports.counts(), combinerLock)))
-                .add(new SignallingAgent(failStop(sequencer, AgentRole.SEQUENCER), path.clients()), sequencerIdle);
+                    new IdlePark(settings, path, reports.counts(), combinerLock)).parkingOnLightLoad(gauge))
+                .add(new SignallingAgent(failStop(sequencer, AgentRole.SEQUENCER), path.clients()), gauging);
         };
     }
 
@@ -162,6 +176,6 @@ final class Threading {
         final IdleKind configured = configuration.choice(ConfigKeys.IDLE_SYNCER, IdleKind.class);
         final boolean isAwaited = durability == Durability.GROUP;
         final IdleKind kind = configured == IdleKind.BACKOFF && !isAwaited ? IdleKind.PARK : configured;
-        return new WakeupIdleStrategy(syncerWakeup, kind, syncer::parkNs, sequencerWakeup.isWokenByMessages());
+        return new WakeupIdleStrategy(syncerWakeup, kind, syncer::parkNs, sequencerWakeup.isWokenByMessages()).parkingOnLightLoad(gauge);
     }
 }

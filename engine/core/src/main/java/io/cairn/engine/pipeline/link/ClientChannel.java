@@ -27,6 +27,7 @@ public final class ClientChannel {
     private boolean isSignalled = true;
     private DirectCommand direct;
     private BlockedCallers blockedCallers;
+    private LoadGauge loadGauge;
 
     private final Position backPressured = new Position(0);
 
@@ -112,6 +113,16 @@ public final class ClientChannel {
         if (registry != null) {
             registry.addListening(this);
         }
+    }
+
+    /** @param value set before the channel is handed out; null if the client's callers poll for replies under any load. */
+    public void loadGauge(final LoadGauge value) {
+        loadGauge = value;
+    }
+
+    /** @return true if a caller should park instead of polling through an fsync or a round trip. */
+    public boolean isLoadLight() {
+        return loadGauge != null && loadGauge.isLight();
     }
 
     /** @return false for a channel that the application built, whose producer may never call {@link #signal()}. */

@@ -27,7 +27,9 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     private final IdleKind kind;
     private final LongSupplier parkMaxNs;
     private final YieldBackoff yieldBackoff = new YieldBackoff();
+    private LoadGauge gauge;
     private int idleCount;
+    private boolean hasParked;
     private boolean announced;
     private boolean isQuiet;
 
@@ -47,6 +49,17 @@ public final class WakeupIdleStrategy implements IdleStrategy {
         this.parkMaxNs = parkMaxNs;
         spins = isBrief ? 0 : SPINS;
         yields = isBrief ? NETWORK_YIELDS : YIELDS;
+    }
+
+    /** Makes {@link IdleKind#BACKOFF} skip spinning and yielding while the load is light. Call it before the thread starts. */
+    public WakeupIdleStrategy parkingOnLightLoad(final LoadGauge value) {
+        gauge = value;
+        return this;
+    }
+
+    /** Whether the thread has parked since it last had work. */
+    boolean hasParked() {
+        return hasParked;
     }
 
     /** @return true when a strategy of this kind may park, so that whoever brings work must signal. */
@@ -86,7 +99,8 @@ public final class WakeupIdleStrategy implements IdleStrategy {
 
     private void backOff() {
         idleCount++;
-        if (isQuiet) {
+        if (isQuiet || idleCount == 1 && gauge != null && gauge.isLight()) {
+            rest();
             announceThenPark();
         } else if (idleCount <= spins) {
             Thread.onSpinWait();
@@ -101,6 +115,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
             final long parkNs = parkMaxNs.getAsLong();
             isQuiet = parkNs > BUSY_PARK_NS && wakeup.isWokenByMessages();
             wakeup.park(parkNs);
+            hasParked = true;
             announced = false;
         } else {
             wakeup.announce();
@@ -111,6 +126,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     @Override
     public void reset() {
         idleCount = 0;
+        hasParked = false;
         if (announced) {
             wakeup.cancel();
             announced = false;

@@ -1,0 +1,72 @@
+package io.cairn.engine.pipeline.link;
+
+import org.agrona.concurrent.IdleStrategy;
+import org.agrona.concurrent.NanoClock;
+
+import java.util.concurrent.TimeUnit;
+
+/** Wraps the Sequencer's idle strategy and reports each wait to the {@link LoadGauge}. Owner: the Sequencer's thread. */
+public final class GaugingIdleStrategy implements IdleStrategy {
+    /** About the time that it takes to wake a parked thread. */
+    private static final long LONG_NS = TimeUnit.MICROSECONDS.toNanos(50);
+    /** A wait for an fsync says little about the load, unless it outlasts the polling. */
+    private static final long FSYNC_LONG_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** A member waits for round trips under any load. */
+    private static final long MEMBER_LONG_NS = TimeUnit.MICROSECONDS.toNanos(250);
+
+    private final WakeupIdleStrategy delegate;
+    private final LoadGauge gauge;
+    private final PipelinePositions positions;
+    private final NanoClock clock;
+    private final boolean isMember;
+    private boolean isWaiting;
+    private long longNs;
+    private long startNs;
+    private long endNs;
+
+    public GaugingIdleStrategy(
+        final WakeupIdleStrategy delegate, final LoadGauge gauge, final PipelinePositions positions, final NanoClock clock, final boolean isMember) {
+        this.delegate = delegate;
+        this.gauge = gauge;
+        this.positions = positions;
+        this.clock = clock;
+        this.isMember = isMember;
+    }
+
+    @Override
+    public void idle(final int workCount) {
+        if (workCount <= 0) {
+            idle();
+            return;
+        }
+        if (isWaiting) {
+            isWaiting = false;
+            // Members that share cores run each other's work while they yield, so only a wait that ended in a park counts there.
+            gauge.onWait(startNs, endNs, endNs - startNs > longNs && (!isMember || delegate.hasParked()));
+        }
+        delegate.idle(workCount);
+    }
+
+    @Override
+    public void idle() {
+        if (!isWaiting) {
+            isWaiting = true;
+            startNs = clock.nanoTime();
+            longNs = isMember ? MEMBER_LONG_NS : positions.committed.get() < positions.appended.get() ? FSYNC_LONG_NS : LONG_NS;
+        }
+        delegate.idle();
+        // Read here, so that the wait does not include the duty cycle that finds work.
+        endNs = clock.nanoTime();
+    }
+
+    @Override
+    public void reset() {
+        isWaiting = false;
+        delegate.reset();
+    }
+
+    @Override
+    public String alias() {
+        return delegate.alias();
+    }
+}

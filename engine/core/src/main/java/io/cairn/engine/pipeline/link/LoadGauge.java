@@ -1,0 +1,55 @@
+package io.cairn.engine.pipeline.link;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tells a light load from a heavy one, so that threads poll for work only while that pays off. The load is light if the Sequencer spends more than
+ * a quarter of its time in long waits. A caller that sends each command when the last one is answered counts as a heavy load, whatever its rate.
+ * <p>
+ * Parked threads wake slowly, which lengthens the waits and could keep a heavy load classified as light. So while waits stay below a millisecond,
+ * the gauge reports a heavy load for a moment ten times a second, and stays there if the waits then shrink.
+ * <p>
+ * Owner: the Sequencer's thread. Any thread may call {@link #isLight()}.
+ */
+public final class LoadGauge {
+    /** The time in long waits counts three times against all other time, which balances at a quarter. */
+    private static final int WAIT_WEIGHT = 3;
+    private static final long LIGHT_NS = TimeUnit.MILLISECONDS.toNanos(16);
+    private static final long BALANCE_MAX_NS = 2 * LIGHT_NS;
+    /** A single pause, such as a garbage collection, does not make a load light. */
+    private static final long STEP_MAX_NS = LIGHT_NS / 2;
+    private static final long TRIAL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long TRIAL_MARGIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private long balanceNs;
+    private long lastEndNs;
+    private long lastHeavyNs;
+    private volatile boolean isLight;
+
+    /** @return true if threads should park as soon as they have no work. False until waits are reported. */
+    public boolean isLight() {
+        return isLight;
+    }
+
+    /**
+     * The Sequencer has found work after a wait.
+     *
+     * @param isLong true if the wait was too long to be worth polling through.
+     */
+    void onWait(final long startNs, final long endNs, final boolean isLong) {
+        final long longNs = isLong ? endNs - startNs : 0;
+        final long otherNs = Math.max(0, endNs - lastEndNs - longNs);
+        lastEndNs = endNs;
+        balanceNs = Math.min(BALANCE_MAX_NS, Math.max(0, balanceNs - otherNs) + Math.min(STEP_MAX_NS, WAIT_WEIGHT * longNs));
+        if (balanceNs > LIGHT_NS && longNs < TRIAL_MARGIN_NS && endNs - lastHeavyNs >= TRIAL_INTERVAL_NS) {
+            balanceNs = LIGHT_NS - TRIAL_MARGIN_NS;
+        }
+        final boolean isLightNow = balanceNs > LIGHT_NS;
+        if (!isLightNow) {
+            lastHeavyNs = endNs;
+        }
+        if (isLight != isLightNow) {
+            isLight = isLightNow;
+        }
+    }
+}
