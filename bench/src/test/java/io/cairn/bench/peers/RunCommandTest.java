@@ -5,8 +5,8 @@ import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.Summary;
 import io.cairn.bench.workload.ServiceData;
-import io.cairn.bench.workload.WorkloadOutcome;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.KeyValueStore;
@@ -80,8 +80,9 @@ final class RunCommandTest {
         assertEquals(List.of("cairn", "cairn:threading.mode=shared", "rocksdb", "lmdb"),
             document.results().stream().filter(result -> "all".equals(result.operation())).map(result -> result.more().get(Result.VARIANT)).toList());
         assertEquals(List.of(12, 12), document.runs().stream().map(List::size).toList());
-        assertTrue(document.results().stream().allMatch(result -> result.more().get(WorkloadOutcome.CORES) instanceof Number));
+        assertTrue(document.results().stream().allMatch(result -> result.more().get(Summary.CORES) instanceof Number));
         assertEquals("100 90%, 4096-8192 10%", document.configuration().get("value.size"));
+        assertEquals(8, ((List<?>) document.more().get("timelines")).size());
         assertEquals("os", document.durability());
     }
 
@@ -98,7 +99,8 @@ final class RunCommandTest {
             store.createTable("cairn-bench").put(key, new byte[] {2});
             final long digest = client.digest(false).value();
 
-            assertEquals(0, run("tail-fsync --keys 5 --threads 2 --duration 50ms --runs 1 --cluster " + members.endpoints()), err.toString());
+            assertEquals(0, run("tail-fsync --keys 5 --threads 2 --duration 50ms --runs 1 --no-timeline --cluster " + members.endpoints()),
+                err.toString());
 
             assertTrue(out.toString().contains("the cluster's own durability applies"), out.toString());
             assertEquals(List.of("default", "cairn-bench"), store.tableNames());

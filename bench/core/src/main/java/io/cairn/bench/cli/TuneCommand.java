@@ -45,6 +45,7 @@ final class TuneCommand implements Callable<Integer> {
     /** No setting is begun after this time with --quick; one takes some ten seconds. */
     private static final long QUICK_NS = TimeUnit.SECONDS.toNanos(40);
     private static final int QUICK_SHARE = 5;
+    private static final int LONG_MINUTES = 15;
     private static final int WARM_UP_SHARE = 3;
 
     @Spec
@@ -118,6 +119,7 @@ final class TuneCommand implements Callable<Integer> {
         final List<Question> questions = questions(configuration, plan);
         output.check();
         checkFile();
+        announceIfLong(plan, questions);
         try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
             return measure(directory, directory.scratch("tune-bench"), configuration, plan, questions);
         } catch (final IOException ex) {
@@ -186,6 +188,16 @@ final class TuneCommand implements Callable<Integer> {
         only.forEach(name -> DataOptions.require(
             spec.commandLine(), names.contains(name), "--only " + name + " is not tried: there are " + String.join(", ", names)));
         return questions.stream().map(question -> only.contains(question.key().name()) ? question : question.closed("left out by --only")).toList();
+    }
+
+    /** A workload file that was written for a few long runs takes hours here. */
+    private void announceIfLong(final TunePlan plan, final List<Question> questions) {
+        final long turns = plan.runs() * questions.stream().filter(Question::isOpen).mapToLong(question -> question.values().size()).sum();
+        final long minutes = turns * TimeUnit.NANOSECONDS.toSeconds(plan.warmUpNs() + plan.durationNs()) / 60;
+        if (minutes >= LONG_MINUTES) {
+            spec.commandLine().getErr().println(turns + " turns take at least " + minutes + " minutes; --duration, --runs and --only shorten that");
+            spec.commandLine().getErr().flush();
+        }
     }
 
     private void checkFile() {

@@ -2,6 +2,7 @@ package io.cairn.bench.workload;
 
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.Summary;
 import io.cairn.bench.timeline.LatencyTrace;
 import org.HdrHistogram.Histogram;
 
@@ -13,8 +14,6 @@ import java.util.Map;
 
 /** What {@link WorkloadRunner} measured with one number of threads. One thread. */
 public final class WorkloadOutcome {
-    /** Field of a result: the processor time of the whole process, divided by the elapsed time. */
-    public static final String CORES = "cores";
     /** Field of a result at a fixed rate: the median lateness of a thread that slept until its call was due. It is part of the latency. */
     public static final String TIMER_DELAY = "timerDelayNs";
     /** Field of a result at a fixed rate: calls that were due but never made. */
@@ -56,7 +55,7 @@ public final class WorkloadOutcome {
         return traces;
     }
 
-    /** See {@link #CORES}. */
+    /** The processor time of the whole process, divided by the elapsed time. */
     public double cores() {
         return (double) processorNs / Math.max(1, elapsedNs);
     }
@@ -91,7 +90,7 @@ public final class WorkloadOutcome {
         final boolean isPaced = workload.rate() * shareOfRate > 0;
         final Map<String, Object> more = new LinkedHashMap<>(fields);
         more.put("threads", threads);
-        more.put(CORES, cores());
+        more.put(Summary.CORES, cores());
         if (isPaced) {
             more.put(TIMER_DELAY, timerDelays.getValueAtPercentile(50));
             more.put(UNSENT, tally.unsent);

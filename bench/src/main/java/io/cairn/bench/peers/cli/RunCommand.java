@@ -13,6 +13,8 @@ import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.PeersRun;
 import io.cairn.bench.peers.service.WorkloadPeer;
 import io.cairn.bench.report.Document;
+import io.cairn.bench.timeline.TimelineRecorder;
+import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
@@ -40,7 +42,7 @@ import java.util.stream.Stream;
     description = {
         "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.",
         "The stores take turns. At a fixed rate each call is timed from when it was due. The report has medians and ranges, processor time, and "
-            + "latency over time."
+            + "the worst spikes with their causes; --html plots latency over time."
     },
     footer = {
         "",
@@ -60,6 +62,7 @@ import java.util.stream.Stream;
     })
 final class RunCommand implements Callable<Integer> {
     private static final int RUNS_MAX = 100;
+    private static final int FLOOR_RECORD_BYTES_MAX = 4_096;
     private static final long SEED = 1;
     /** Each of these keys has an option of the same name. */
     private static final List<String> OVERRIDES = List.of("keys", "threads", "rate", "duration", "warmup", "durability");
@@ -100,6 +103,9 @@ final class RunCommand implements Callable<Integer> {
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
     private Path dataDirectory;
+
+    @Option(names = "--no-timeline", description = "Record no timeline and list no spikes: run without JFR and the pause detector.")
+    private boolean isWithoutTimeline;
 
     @Mixin
     private RunStores selection;
@@ -154,15 +160,19 @@ final class RunCommand implements Callable<Integer> {
 
     private Integer measure(final Workload workload, final Map<String, SharedStore> stores, final DataDirectory directory) throws IOException {
         final Path place = directory.scratch("run-bench");
-        try (Floors floors = new Floors(directory.path(), Math.min(workload.valueSizes().meanBytes(), 4_096))) {
+        try (Floors floors = new Floors(directory.path(), Math.min(workload.valueSizes().meanBytes(), FLOOR_RECORD_BYTES_MAX));
+            TimelineRecorder timelines = isWithoutTimeline ? TimelineRecorder.off() : TimelineRecorder.start()) {
+            final boolean waitsForFsync = workload.isSynced() && workload.mix().share(Mix.Operation.PUT) > 0;
             final List<Peer> peers = new ArrayList<>();
-            stores.forEach((name, store) -> peers.add(new WorkloadPeer(name, store, workload, (label, outcome) -> { })));
+            stores.forEach((name, store) -> peers.add(
+                new WorkloadPeer(name, store, workload, (label, outcome) -> timelines.add(label, waitsForFsync, outcome.traces()))));
             final PeersRun run = new PeersRun(PeersPlan.of(workload.keys(), (int) runs, SEED), place, progress::say, floors::measureSlice);
             run.run(peers, List.of(workload.isSynced()));
             progress.done();
             if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
-                final Document document = new RunReport(workload, peers, run).document(selection.profileName(workload), directory, floors.results());
-                output.write(spec.commandLine().getOut(), document, Map.of());
+                final Document document = new RunReport(workload, peers, run)
+                    .document(selection.profileName(workload), selection.warnings(), directory, floors.results());
+                output.write(spec.commandLine().getOut(), timelines.addTo(document), Map.of());
             }
             if (!run.passedOver().isEmpty()) {
                 throw new BenchException(run.passedOver().entrySet().stream().map(failed -> failed.getKey() + " failed: " + failed.getValue())

@@ -22,7 +22,7 @@ import java.util.Map;
 /** Turns what {@code cairn-bench run} measured into a document. */
 record RunReport(Workload workload, List<Peer> peers, PeersRun run) {
     /** @param profile of the first Cairn; null for a cluster. */
-    Document document(final String profile, final DataDirectory directory, final List<Floor> floors) {
+    Document document(final String profile, final List<String> warnings, final DataDirectory directory, final List<Floor> floors) {
         final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList());
         final List<Result> medians = comparison.medians();
         final Map<String, Object> configuration = new LinkedHashMap<>();
@@ -33,7 +33,8 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run) {
         configuration.put("collector", ManagementFactory.getGarbageCollectorMXBeans().get(0).getName());
         peers.forEach(peer -> configuration.put(peer.name(), "= " + peer.configuration()));
 
-        final List<String> findings = new ArrayList<>(comparison.table());
+        final List<String> findings = new ArrayList<>(warnings);
+        findings.addAll(comparison.table());
         findings.addAll(loadFindings(medians));
         if (profile == null) {
             findings.add("the cluster's own durability applies, not the workload's; processor time, events and baselines are those of the client");

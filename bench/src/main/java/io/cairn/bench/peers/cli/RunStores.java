@@ -15,6 +15,7 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -59,7 +60,9 @@ final class RunStores {
     @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
     private Path secretFile;
 
-    boolean isRemote() {
+    private final List<String> warnings = new ArrayList<>();
+
+    private boolean isRemote() {
         return cluster != null;
     }
 
@@ -128,8 +131,8 @@ final class RunStores {
             clientContext();
             stores.put(CAIRN, new RemoteCairn(this::clientContext));
         } else {
-            stores.put(CAIRN, embedded(settings(workload, Map.of())));
-            variants.forEach(variant -> stores.put(CAIRN + ':' + variant.replace(',', '+'), embedded(settings(workload, keys(variant)))));
+            addEmbedded(stores, CAIRN, settings(workload, Map.of()));
+            variants.forEach(variant -> addEmbedded(stores, CAIRN + ':' + variant.replace(',', '+'), settings(workload, keys(variant))));
         }
         if (!products.isEmpty() && workload.durability() == Durability.INTERVAL) {
             throw new BenchException("durability interval has no counterpart in the peers: use os or group");
@@ -141,7 +144,12 @@ final class RunStores {
         return stores;
     }
 
-    private static SharedStore embedded(final EngineSettings settings) {
+    /** What is wrong with the settings of the {@link #stores}. */
+    List<String> warnings() {
+        return warnings;
+    }
+
+    private void addEmbedded(final Map<String, SharedStore> stores, final String name, final EngineSettings settings) {
         final EffectiveConfiguration configuration = configuration(settings);
         // A production file may name the directories of a real store.
         for (final ConfigKey key : ConfigKeys.all()) {
@@ -150,7 +158,8 @@ final class RunStores {
                     + "), but each turn needs a new store: remove the key and use --data-dir");
             }
         }
-        return new SharedCairn(settings);
+        ThreadChoice.of(configuration, false, true).warning().ifPresent(warning -> warnings.add(name + ": " + warning));
+        stores.put(name, new SharedCairn(settings));
     }
 
     private CairnClientContext clientContext() {

@@ -98,18 +98,19 @@ public final class WorkloadPeer implements Peer {
         runs += turn.isWarmUp() ? 0 : 1;
         // Every store gets the same calls in one run, and each run gets other calls.
         final SplittableRandom seeds = new SplittableRandom(turn.plan().seed() + runs);
-        final Map<String, Object> fields = Map.of(
-            Comparison.DURABILITY, isRemote ? "unknown" : workload.settings().get("durability"));
+        final Map<String, Object> fields = Map.of(Comparison.DURABILITY, isRemote ? "unknown" : workload.settings().get("durability"));
         final List<Result> results = new ArrayList<>();
         for (final int threads : workload.threads()) {
-            final String mode = threads + (threads == 1 ? " thread" : " threads");
+            final String callers = threads + (threads == 1 ? " thread" : " threads");
+            // A single count stays out of the series' name, so that reports with different counts can be compared.
+            final String mode = workload.threads().size() > 1 ? callers : workload.rate() > 0 ? "open" : "closed";
             final WorkloadOutcome outcome = WorkloadRunner.run(store, workload(turn), threads, seeds);
             if (workload.mix().operations().size() > 1) {
                 results.add(outcome.total(mode, fields));
             }
             results.addAll(outcome.byOperation(mode, fields));
             if (!turn.isWarmUp()) {
-                onOutcome.accept(name + (workload.threads().size() > 1 ? ", " + mode : "") + ", run " + runs, outcome);
+                onOutcome.accept(name + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs, outcome);
             }
         }
         return results;
