@@ -9,6 +9,8 @@ import io.cairn.snapshot.format.PageEncoder;
 import io.cairn.snapshot.format.PageProvider;
 import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.snapshot.plan.CleaningPace;
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import io.cairn.wal.io.StorageException;
 import org.agrona.CloseHelper;
 
@@ -31,6 +33,7 @@ final class Cleaning implements PageProvider, AutoCloseable {
     private final PageBitmap stored;
     private final long[] keptBytes;
     private final PageBitmap copied = new PageBitmap();
+    private final Span span = new Span(Operation.CLEANING);
     private long copiedBytes;
     private SnapshotChain sources;
     private ChainPages pages;
@@ -47,6 +50,7 @@ final class Cleaning implements PageProvider, AutoCloseable {
         this.chain = chain;
         this.live = live;
         this.stored = stored;
+        span.begin();
         follow(usage, chain);
         keptBytes = new long[chain.size()];
         for (int page = live.next(0); page < live.pageCount(); page = live.next(page + 1)) {
@@ -137,5 +141,8 @@ final class Cleaning implements PageProvider, AutoCloseable {
     public void close() {
         CloseHelper.closeAll(pages, sources);
         pages = null;
+        if (span.end() && copiedBytes > 0) {
+            span.commit(copied.cardinality() + " pages, " + copiedBytes + " bytes");
+        }
     }
 }

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import io.cairn.wal.io.Advice;
 import io.cairn.wal.io.PolledWriteBack;
 import io.cairn.wal.io.StorageException;
@@ -35,6 +37,7 @@ final class LogForcer {
     private final PolledWriteBack writeBack;
     private final LogMetadata metadata;
     private final LogPositions positions;
+    private final Span span = new Span(Operation.FSYNC);
     private Segment segment;
     private int offset;
     private long index;
@@ -113,7 +116,13 @@ final class LogForcer {
                 // In this order. (1) The Sequencer, about to roll, says which index is the last. (2) This thread sees that, and that all of it is
                 // published. (3) The Sequencer links the next segment. To seal and go on between (2) and (3) would lead to no segment at all.
                 final Segment next = segment.next();
-                if (next != null && segment.lastIndex() <= target) {
+                final boolean isSealing = next != null && segment.lastIndex() <= target;
+                if (onlyFull && !isSealing) {
+                    break;
+                }
+                final long firstIndex = index + 1;
+                span.begin();
+                if (isSealing) {
                     final long last = segment.lastIndex();
                     activate(segment);
                     if (segment.isSealed()) {
@@ -129,8 +138,6 @@ final class LogForcer {
                     }
                     segment = next;
                     offset = SegmentDescriptor.RECORDS_OFFSET;
-                } else if (onlyFull) {
-                    break;
                 } else {
                     activate(segment);
                     final int from = offset;
@@ -142,6 +149,10 @@ final class LogForcer {
                     forceRecords(segment, offset);
                 }
                 positions.durable(LogPositions.position(generation, index));
+                if (span.end()) {
+                    span.commit(index < firstIndex ? "end of a segment" :
+                        "entries " + firstIndex + " to " + index + (isSealing ? ", end of a segment" : ""));
+                }
             }
             if (includesEmpty) {
                 activate(segment);

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import io.cairn.wal.io.Advice;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.MappedRegion;
@@ -42,6 +44,7 @@ final class SegmentFactory {
     private final AtomicLong diskBytes;
     private final Runnable onDiskFull;
     private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
+    private final Span span = new Span(Operation.SEGMENT_PREPARATION);
     private final boolean isKeptClean;
     /** Not where each commit syncs a store through the mapping, which writes back the whole folio. */
     private final boolean suitsLargeFolios;
@@ -80,6 +83,7 @@ final class SegmentFactory {
     /** @param isTouched false to leave its pages to {@link PreTouch}; only if {@link #canCreateUntouched}. */
     Segment create(final int length, final boolean isTouched) {
         Segment segment = null;
+        span.begin();
         pace.beginSegment(length);
         diskBytes.addAndGet(length);
         try {
@@ -89,6 +93,13 @@ final class SegmentFactory {
             if (segment == null) {
                 diskBytes.addAndGet(-length);
             }
+            endSpan(segment == null ? "failed to create " : "created ", length);
+        }
+    }
+
+    private void endSpan(final String outcome, final int length) {
+        if (span.end()) {
+            span.commit(outcome + length + " bytes");
         }
     }
 
@@ -188,6 +199,13 @@ final class SegmentFactory {
      * @param length that of the file, or less.
      */
     Segment recycle(final SpareFile spare, final int length) {
+        span.begin();
+        final Segment segment = recycleSpare(spare, length);
+        endSpan(segment == null ? "failed to recycle " : "recycled ", length);
+        return segment;
+    }
+
+    private Segment recycleSpare(final SpareFile spare, final int length) {
         pace.beginSegment(length);
         final Segment old = spare.segment();
         if (old != null && length == old.length()) {

@@ -4,19 +4,23 @@ import com.sun.management.ThreadMXBean;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
+import jdk.jfr.Recording;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 /**
  * The gate of the house: in steady state no agent, and no client, allocates a single byte for puts and gets, not even the Sequencer that goes on to
@@ -46,7 +50,6 @@ final class AllocationGateTest {
     @ParameterizedTest
     @CsvSource({
         "invoker,os,64m,cairn-syncer",
-        "invoker,group,64m,",
         "single,group,64m,cairn-engine",
         "callers,group,64m,cairn-engine",
         "callers,os,64m,cairn-engine cairn-syncer",
@@ -91,6 +94,17 @@ final class AllocationGateTest {
             }
         }
         assertEquals(0, failures);
+    }
+
+    @Test
+    void shouldAllocateNothingForOperationsBelowTheThresholdOfARecording(@TempDir final Path dir) {
+        try (Recording recording = new Recording()) {
+            recording.enable("io.cairn.Fsync").withThreshold(Duration.ofHours(1));
+            recording.enable("io.cairn.WriteStall").withThreshold(Duration.ofHours(1));
+            recording.start();
+            shouldAllocateNothingForAPutOrAGetInSteadyState("invoker", "group", "64m", null, dir);
+            assertFalse(FlightEventsTest.details(recording, dir, "Election").isEmpty());
+        }
     }
 
     /** Least of some rounds, for each thread: a compiler that takes code back in one of them may put an object on the heap once. */

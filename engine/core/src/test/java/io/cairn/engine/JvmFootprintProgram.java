@@ -4,6 +4,8 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.io.MappedStorageIo;
+import jdk.jfr.FlightRecorder;
+import jdk.jfr.Recording;
 
 import java.io.File;
 import java.io.IOException;
@@ -32,6 +34,10 @@ public final class JvmFootprintProgram {
             System.out.println("collected=" + (isCollected(deploy(dir)) && isCollected(deploy(dir))));
             return;
         }
+        if ("record-later".equals(arguments[0])) {
+            recordLater(dir);
+            return;
+        }
         run(dir, Integer.parseInt(arguments[0]), 2_000);
         System.out.println("fallbacks=" + Fallbacks.taken().stream().map(Fallbacks.Fallback::name).toList());
         System.out.println("temporary=" + Arrays.toString(new File(System.getProperty("java.io.tmpdir")).list()));
@@ -56,10 +62,29 @@ public final class JvmFootprintProgram {
             engine.takeSnapshot().join();
         }
         System.out.println("openMib=" + (residentMib() - beforeMib));
+        System.out.println("errors=" + engines.stream().mapToLong(StorageEngine::errorCount).sum());
         engines.forEach(StorageEngine::close);
         System.out.println("closedMib=" + (residentMib() - beforeMib));
         final List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
         System.out.println("buffersKib=" + (pools.stream().mapToLong(BufferPoolMXBean::getMemoryUsed).sum() >> 10));
+    }
+
+    private static void recordLater(final Path dir) throws IOException {
+        try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir.resolve("data")).profile("small"))) {
+            engine.keyValueStore().put(new byte[1], new byte[1]);
+            engine.takeSnapshot().join();
+            System.out.println("initialised=" + FlightRecorder.isInitialized());
+            System.out.println("loaded=" + Files.readString(dir.resolve("classes.log")).contains("OperationEvent"));
+            try (Recording recording = new Recording()) {
+                recording.start();
+                Members.await(() -> {
+                    engine.keyValueStore().put(new byte[1], new byte[1]);
+                    engine.takeSnapshot().join();
+                    return !FlightEventsTest.details(recording, dir, "Snapshot").isEmpty();
+                });
+                System.out.println("recorded=" + Files.readString(dir.resolve("classes.log")).contains("OperationEvent"));
+            }
+        }
     }
 
     private static long residentMib() throws IOException {

@@ -36,6 +36,26 @@ final class JvmFootprintTest {
     }
 
     @Test
+    void shouldLetADiscardedClassLoaderBeCollectedDuringARecording() throws IOException, InterruptedException {
+        final Properties results = run("redeploy", "-XX:StartFlightRecording");
+        assertEquals("0", results.getProperty("errors"));
+        assertEquals("true", results.getProperty("collected"));
+    }
+
+    @Test
+    void shouldRunWithoutTheFlightRecorderModule() throws IOException, InterruptedException {
+        assertEquals("0", run("1", "--limit-modules=java.se,jdk.unsupported").getProperty("errors"));
+    }
+
+    @Test
+    void shouldLeaveTheFlightRecorderAloneUntilARecordingBegins() throws IOException, InterruptedException {
+        final Properties results = run("record-later", "-Xlog:class+load:file=" + dir.resolve("classes.log"));
+        assertEquals("false", results.getProperty("initialised"));
+        assertEquals("false", results.getProperty("loaded"));
+        assertEquals("true", results.getProperty("recorded"));
+    }
+
+    @Test
     void shouldRunWithoutNativeCodeAndRecordIt() throws IOException, InterruptedException {
         final Path unusable = Files.createFile(dir.resolve("file")).resolve("directory");
         assertEquals("[native-code]", run("1", "-Djffi.extract.dir=" + unusable).getProperty("fallbacks"));

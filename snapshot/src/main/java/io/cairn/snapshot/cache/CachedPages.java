@@ -7,6 +7,7 @@ import io.cairn.fsm.page.PageMemory;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.telemetry.Span;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
 
@@ -179,12 +180,25 @@ public final class CachedPages implements PageMemory {
             if ((entry & VOID) != 0) {
                 return zeroFrame;
             }
-            pool.misses.increment();
-            final long frame = load(pageId, entry);
+            final long frame = miss(pageId, entry);
             if (frame != 0) {
                 return frame;
             }
         }
+    }
+
+    /** As {@link #load}, for an operation that waits for the page. */
+    private long miss(final int pageId, final long entry) {
+        pool.misses.increment();
+        final Span span = pool.readSpans.begin();
+        final long frame = load(pageId, entry);
+        if (span != null) {
+            if (span.end()) {
+                span.commit("page " + pageId);
+            }
+            pool.readSpans.giveBack(span);
+        }
+        return frame;
     }
 
     /** @return the frame; 0 if the entry has changed meanwhile. */
@@ -306,7 +320,18 @@ public final class CachedPages implements PageMemory {
     @Override
     public void awaitFrames() {
         if (pool.throttle.isEngaged() && !isInBatch(threadId())) {
-            pool.throttle.await();
+            awaitThrottle();
+        }
+    }
+
+    private void awaitThrottle() {
+        final Span span = pool.readSpans.begin();
+        pool.throttle.await();
+        if (span != null) {
+            if (span.end()) {
+                span.commit("waited for a free frame");
+            }
+            pool.readSpans.giveBack(span);
         }
     }
 

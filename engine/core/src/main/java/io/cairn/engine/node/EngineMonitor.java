@@ -32,6 +32,7 @@ import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.telemetry.FlightRecording;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
@@ -104,6 +105,9 @@ public final class EngineMonitor implements AutoCloseable {
         final EngineCounters counters = settings.backgroundThreads() ?
             countersIn(countersFile(settings), errorLogLength, nodeId, settings.epochClock(), errorWatch) :
             EngineCounters.inMemory(errorLogLength, nodeId, settings.epochClock());
+        if (settings.backgroundThreads()) {
+            pollRecording(counters, errorWatch);
+        }
         final int port = (int)configuration.integer(ConfigKeys.PROMETHEUS_PORT);
         try {
             return new EngineMonitor(counters, port == 0 ? null : PrometheusEndpoint.launch(
@@ -111,6 +115,15 @@ public final class EngineMonitor implements AutoCloseable {
         } catch (final RuntimeException ex) {
             counters.close();
             throw ex;
+        }
+    }
+
+    private static void pollRecording(final EngineCounters counters, final ErrorWatch errorWatch) {
+        try {
+            FlightRecording.poll();
+        } catch (final IllegalStateException ex) {
+            counters.onError(ex);
+            errorWatch.onError(ex);
         }
     }
 
@@ -175,6 +188,7 @@ public final class EngineMonitor implements AutoCloseable {
             try {
                 sampleOnce();
                 lookForEvents();
+                pollRecording(counters, errorWatch);
             } catch (final OutOfMemoryError ex) {
                 // The next sample tries again.
             }

@@ -78,6 +78,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private final InstallHandover installs;
     private final RebuildHandover rebuild;
     private final WriteThrottle throttle;
+    private final StallSpan stall;
     private StateMachine machine;
     private SessionTable sessions;
     private Tables tables;
@@ -154,6 +155,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         positions = path.positions();
         divergence = new DivergenceCheck(settings, positions.hashes);
         throttle = new WriteThrottle(positions, settings.nanoClock());
+        stall = new StallSpan(positions.writeLimit);
         use(state);
         appliedTerm = state.term();
         timestampMs = state.timestampMs();
@@ -238,7 +240,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         final long committed = positions.committed.get();
         // While a custom machine's node closes, nothing is applied after its last snapshot.
         final boolean mayApply = !isBlocked && (applied < answered || !handover.isLastExpected());
-        if (applied < committed && mayApply && throttle.tryBeginBatch(appliedBytes)) {
+        if (applied < committed && mayApply && stall.observe(throttle.tryBeginBatch(appliedBytes))) {
             work += applyUpTo(Math.min(committed, applied + APPLY_LIMIT));
             if (views.isBufferFull() || throttle.isPacing()) {
                 flush();

@@ -7,6 +7,8 @@ import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -24,12 +26,15 @@ final class LogTail {
     private final Durability durability;
     private final UnsafeBuffer empty = new UnsafeBuffer(new byte[8]);
     private final int emptyCrc = Crc32c.compute(empty, 0, 0);
+    private final Span stall = new Span(Operation.WRITE_STALL);
+
     private long lastIndex;
     private long timestampMs;
     private long lastEntryMs;
     private long commandCount;
     private long commandBytes;
     private boolean hasUnpublished;
+    private boolean hasStalledLately;
 
     LogTail(
         final MemberCore member,
@@ -79,8 +84,26 @@ final class LogTail {
             commandCount++;
             commandBytes += length;
             hasUnpublished = true;
+            endStall();
+        } else if (index == WriteAheadLog.NOT_READY) {
+            hasStalledLately = true;
+            stall.beginUnlessOpen();
         }
         return index;
+    }
+
+    /** Called periodically. A stalled entry is retried in every cycle, so without a retry its client or the leadership is gone. */
+    void endAbandonedStall() {
+        if (!hasStalledLately) {
+            endStall();
+        }
+        hasStalledLately = false;
+    }
+
+    private void endStall() {
+        if (stall.end()) {
+            stall.commit("no log segment is ready");
+        }
     }
 
     /** Appends as many as the log takes now; the rest become backlog. They are published with the commands of this cycle. */

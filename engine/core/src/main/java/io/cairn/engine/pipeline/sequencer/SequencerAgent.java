@@ -100,6 +100,7 @@ public final class SequencerAgent implements Agent {
     /** Null where this member is the only one. */
     private final DivergenceEntries divergence;
     private final RequestAdmission requests;
+    private final ElectionSpan election;
 
     private long taken;
     private long lastLookMs;
@@ -164,6 +165,7 @@ public final class SequencerAgent implements Agent {
         rules = new RulesEntries(member, replicator == null ? null : replicator.machines(), positions, tail);
         divergence = replicator == null ? null : new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
         requests = new RequestAdmission(settings, member, path, tail, ticks, rules, queries, reports);
+        election = new ElectionSpan(selfId);
         lastLookNs = nanoClock.nanoTime() - LOOK_NS;
         publishPeers();
         // At once: a wall clock that is set before the first cycle would count as one that was set while the node was off.
@@ -317,6 +319,8 @@ public final class SequencerAgent implements Agent {
         counts.term.set(core.term());
         counts.role.set(control.role().ordinal());
         counts.leader.set(core.leaderId());
+        election.update(core.term(), core.leaderId());
+        tail.endAbandonedStall();
         counts.unrepairableEntry.set(core.repair().unrepairableIndex());
         positions.snapshotWanted.set(core.repair().snapshotSource() == RaftCore.NONE ? 0 : 1);
         positions.leading.set(core.servesReads() ? 1 : 0);

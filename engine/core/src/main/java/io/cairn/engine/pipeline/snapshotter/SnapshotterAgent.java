@@ -32,7 +32,10 @@ import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
+import io.cairn.snapshot.plan.Reason;
 import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import io.cairn.wal.WriteAheadLog;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
@@ -111,7 +114,10 @@ public final class SnapshotterAgent implements Agent {
     /** Null where time is not the machine's. */
     private final SleepWatch sleepWatch;
 
+    private final Span span = new Span(Operation.SNAPSHOT);
+
     private State state = State.IDLE;
+    private Reason reason = Reason.NONE;
     private SnapshotWriter writer;
     private boolean hasTransferred;
     private Plan plan = new Plan();
@@ -403,6 +409,8 @@ public final class SnapshotterAgent implements Agent {
         history.begun();
         cache.onSnapshotBegun();
         begunNs = nowNs;
+        reason = plan.reason;
+        span.begin();
         // The state records a level only once it is committed, and the snapshot is of this state or a later one.
         formatVersionMax = FeatureLevel.snapshotFormat(positions.stateFeatureLevel.get());
         statistics.onSnapshotBegun(plan.reason);
@@ -533,6 +541,11 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private void finish() {
+        if (span.end()) {
+            final SnapshotManifest manifest = writer == null ? null : writer.manifest().orElse(null);
+            span.commit((manifest == null ? "not published, begun" : (manifest.isIncremental() ? "incremental" : "full") + " at entry " +
+                manifest.index() + ", " + writer.bytesWritten() + " bytes,") + " because " + reason.text());
+        }
         writer = null;
         handover.done();
         state = State.IDLE;

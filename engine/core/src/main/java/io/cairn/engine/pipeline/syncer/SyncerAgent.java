@@ -14,6 +14,8 @@ import io.cairn.engine.pipeline.link.RequestSlot;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.link.YieldBackoff;
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import io.cairn.wal.LogRepair;
 import io.cairn.wal.StableStore;
 import io.cairn.wal.WalException;
@@ -53,6 +55,7 @@ public final class SyncerAgent implements Agent {
     private final GroupCommit gathering;
     private final BackgroundPark park;
     private final YieldBackoff yieldBackoff = new YieldBackoff();
+    private final Span hardStateSpan = new Span(Operation.FSYNC);
     /** Null where no commit waits for an fsync, or time is not the machine's. */
     private final IoBudget budget;
     private long lastForceNs;
@@ -98,7 +101,11 @@ public final class SyncerAgent implements Agent {
     public int doWork() {
         int work = 0;
         if (requests.hardState.isDue()) {
+            hardStateSpan.begin();
             stableStore.store(requests.hardState.request().term(), requests.hardState.request().vote());
+            if (hardStateSpan.end()) {
+                hardStateSpan.commit("hard state");
+            }
             work += complete(requests.hardState);
         }
         if (requests.truncation.isDue()) {
