@@ -1,6 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.status.EngineCounter;
+import io.cairn.engine.status.EngineHistogram;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -68,7 +69,8 @@ final class ArchiveTest {
 
     @Test
     void shouldWatchMetricsThatThereAre() throws IOException {
-        final Set<String> known = Stream.of(EngineCounter.values()).map(EngineCounter::metricName).collect(Collectors.toSet());
+        final Set<String> known = Stream.concat(Stream.of(EngineCounter.values()).map(EngineCounter::metricName),
+            Stream.of(EngineHistogram.values()).map(histogram -> histogram.metricName() + "_bucket")).collect(Collectors.toSet());
         for (final String file : new String[] {"alerts.yml", "dashboard.json"}) {
             final Matcher matcher = METRIC.matcher(Files.readString(SERVICE.resolve(file)));
             int count = 0;

@@ -5,6 +5,9 @@ import io.cairn.engine.node.Du;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
+import io.cairn.engine.status.EngineHistogram;
+import io.cairn.engine.status.HistogramSample;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +40,35 @@ final class StorageMetricsTest {
             }
             return Math.abs(value(counter) - bytes) <= TOLERANCE_BYTES;
         });
+    }
+
+    private long count(final EngineHistogram histogram) {
+        try (CountersView view = CountersView.open(dir.resolve("data/counters.dat"))) {
+            final HistogramSample sample = view.histograms().get(histogram.ordinal());
+            assertTrue(sample.sumNs() > 0, histogram.label());
+            return sample.count();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldTimeCommitsFsyncsBatchesAndPageMisses() {
+        final EngineContext context = new EngineContext().dataDirectory(dir.resolve("data")).profile("small")
+            .set("durability", "group").set("state.cache.size", "4m");
+        try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
+            for (int i = 0; i < 3_000; i++) {
+                store.putAsync(new byte[] {(byte)(i >> 8), (byte)i}, new byte[2_000]);
+            }
+            store.put(new byte[1], new byte[1]);
+            for (int i = 0; i < 3_000; i++) {
+                store.get(new byte[] {(byte)(i >> 8), (byte)i});
+            }
+        }
+
+        assertEquals(value(EngineCounter.COMMANDS), count(EngineHistogram.COMMIT));
+        assertEquals(value(EngineCounter.FORCES), count(EngineHistogram.FSYNC));
+        assertEquals(value(EngineCounter.CACHE_MISSES), count(EngineHistogram.PAGE_MISS));
+        assertTrue(count(EngineHistogram.APPLY) > 0);
     }
 
     @Test

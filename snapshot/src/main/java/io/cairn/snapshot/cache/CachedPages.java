@@ -7,6 +7,8 @@ import io.cairn.fsm.page.PageMemory;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.telemetry.LatencyHistogram;
+import io.cairn.telemetry.MissTimes;
 import io.cairn.telemetry.Span;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
@@ -35,7 +37,7 @@ import java.util.function.IntPredicate;
  * <p>
  * The arena's writer changes states; the thread of the snapshot store makes pages clean and owns {@link PageLocations}; any thread reads and evicts.
  */
-public final class CachedPages implements PageMemory {
+public final class CachedPages implements PageMemory, MissTimes {
     /** Page ids that are added at a time. */
     public static final int EXTENT_PAGES = 512;
     static final int EXTENT_SHIFT = Integer.numberOfTrailingZeros(EXTENT_PAGES);
@@ -99,6 +101,11 @@ public final class CachedPages implements PageMemory {
 
     public PageLocations locations() {
         return locations;
+    }
+
+    @Override
+    public LatencyHistogram missTimes() {
+        return pool.missTimes;
     }
 
     public long dirtyBytes() {
@@ -191,7 +198,9 @@ public final class CachedPages implements PageMemory {
     private long miss(final int pageId, final long entry) {
         pool.misses.increment();
         final Span span = pool.readSpans.begin();
+        final long startNs = System.nanoTime();
         final long frame = load(pageId, entry);
+        pool.missTimes.record(System.nanoTime() - startNs, 1);
         if (span != null) {
             if (span.end()) {
                 span.commit("page " + pageId);

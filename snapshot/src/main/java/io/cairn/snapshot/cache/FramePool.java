@@ -2,6 +2,7 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.ExtentSource;
 import io.cairn.fsm.page.PageStateException;
+import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.SpanPool;
 import org.agrona.UnsafeApi;
@@ -45,6 +46,7 @@ public final class FramePool {
     final AtomicLong retained = new AtomicLong();
     final AtomicLong idle = new AtomicLong();
     final LongAdder misses = new LongAdder();
+    final LatencyHistogram missTimes = new LatencyHistogram();
     final SpanPool readSpans = new SpanPool(Operation.PAGE_READ);
     final AtomicLong batchedGuards = new AtomicLong();
 

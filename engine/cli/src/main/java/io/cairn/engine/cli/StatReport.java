@@ -4,6 +4,7 @@ import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
+import io.cairn.engine.status.HistogramSample;
 
 import java.time.Instant;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ final class StatReport {
 
     private final boolean traces;
     private final Map<String, Long> previous = new HashMap<>();
+    private List<HistogramSample> previousHistograms = List.of();
     private long previousNs;
     private long previousStartMs;
 
@@ -40,6 +42,7 @@ final class StatReport {
         if (view.nodeStartMs() != previousStartMs) {
             // Another life, which counts from zero.
             previous.clear();
+            previousHistograms = List.of();
             previousStartMs = view.nodeStartMs();
         }
         final StringBuilder text = new StringBuilder(4096);
@@ -53,6 +56,9 @@ final class StatReport {
             }
             text.append(System.lineSeparator());
         }
+        final List<HistogramSample> histograms = view.histograms();
+        LatencySummary.appendTo(text, histograms, withRates ? previousHistograms : List.of());
+        previousHistograms = histograms;
         appendDerived(text, samples);
         new StorageSummary(samples).appendTo(text);
         for (final CountersView.ErrorSample error : view.errors()) {
@@ -121,6 +127,7 @@ final class StatReport {
             .put("meanForceNs", StatCommand.ratio(samples, EngineCounter.FORCE_TIME, EngineCounter.FORCES))
             .put("meanApplyNs", StatCommand.ratio(samples, EngineCounter.APPLY_TIME, EngineCounter.APPLIED_ENTRIES));
         new StorageSummary(samples).putInto(json);
+        LatencySummary.putInto(json.endObject().object("latency"), view.histograms());
         json.endObject().array("errors");
         for (final CountersView.ErrorSample error : view.errors()) {
             json.object().put("count", error.count()).put("firstMs", error.firstMs()).put("lastMs", error.lastMs())

@@ -4,7 +4,10 @@ import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
+import io.cairn.engine.status.EngineHistogram;
+import io.cairn.engine.status.layout.HistogramRegion;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.telemetry.LatencyHistogram;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +61,33 @@ class StatReportTest {
             final String json = report.json(view);
             assertTrue(json.contains("\"snapshotReason\": \"idle\", \"writeStallReason\": \"space\", \"writeStallNs\": 1500000000, " +
                 "\"compressionRatio\": 3.0, \"writeAmplification\": 3.5, \"spaceAmplification\": 1.5, \"headroomBytes\": 67108864"), json);
+        }
+    }
+
+    @Test
+    void shouldShowPercentilesSinceTheStartAndThenOfEachInterval() {
+        final Path file = dir.resolve("counters.dat");
+        try (EngineCounters counters = EngineCounters.create(file, ERROR_LOG_LENGTH, 3, () -> 1); CountersView view = CountersView.open(file)) {
+            final HistogramRegion region = HistogramRegion.of(counters.reader());
+            final LatencyHistogram fsyncs = new LatencyHistogram();
+            fsyncs.record(110_000, 980);
+            fsyncs.record(2_200_000, 19);
+            fsyncs.record(11_000_000_000L, 1);
+            region.write(EngineHistogram.FSYNC.ordinal(), fsyncs);
+            final String first = report.text(view, true).replaceAll(" +", " ");
+            assertTrue(first.contains("""
+                latency since the start count p50 p90 p99 p99.9 max
+                 commit 0 - - - - -
+                 fsync 1,000 120 us 120 us 2.5 ms 2.5 ms > 10 s
+                """), first);
+            final String json = report.json(view);
+            assertTrue(json.contains("\"fsync\": {\"count\": 1000, \"meanNs\": 1.11496E7, \"p50Ns\": 120000, \"p90Ns\": 120000, " +
+                "\"p99Ns\": 2500000, \"p999Ns\": 2500000, \"maxNs\": null}"), json);
+
+            fsyncs.record(1_000_000_000, 2);
+            region.write(EngineHistogram.FSYNC.ordinal(), fsyncs);
+            final String second = report.text(view, true).replaceAll(" +", " ");
+            assertTrue(second.contains("latency in this interval") && second.contains(" fsync 2 1 s 1 s 1 s 1 s 1 s\n"), second);
         }
     }
 

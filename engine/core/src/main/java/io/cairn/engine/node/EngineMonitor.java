@@ -24,8 +24,10 @@ import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.status.AgentKind;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
+import io.cairn.engine.status.EngineHistogram;
 import io.cairn.engine.status.PrometheusEndpoint;
 import io.cairn.engine.status.StatusException;
+import io.cairn.engine.status.layout.HistogramRegion;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
@@ -33,6 +35,8 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.snapshot.plan.Reason;
 import io.cairn.telemetry.FlightRecording;
+import io.cairn.telemetry.LatencyHistogram;
+import io.cairn.telemetry.MissTimes;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
@@ -57,6 +61,7 @@ public final class EngineMonitor implements AutoCloseable {
     private final EngineCounters counters;
     private final PrometheusEndpoint prometheus;
     private final Statistics statistics;
+    private final HistogramRegion histograms;
     private final EventLog events;
     private final ErrorWatch errorWatch;
     private final StateWatch stateWatch;
@@ -88,6 +93,7 @@ public final class EngineMonitor implements AutoCloseable {
         this.prometheus = prometheus;
         this.events = events;
         this.errorWatch = errorWatch;
+        this.histograms = HistogramRegion.of(counters.reader());
         this.stateWatch = new StateWatch(events);
         this.volumeWatch = new VolumeWatch(events);
         this.statistics = new Statistics(counters, new SnapshotEvents(events), errorWatch, volumeWatch);
@@ -232,6 +238,7 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.CLUSTER_INFO, pipeline.positions().clusterId.get());
         set(EngineCounter.MEMBER_CONDITION, pipeline.control().condition().ordinal());
         sampleCounts(pipeline.counts());
+        sampleHistograms(pipeline.counts());
         sampleStateUsage();
         sampleCache(storage.cache());
         storageMetrics.sample(counters.counter(EngineCounter.STATE_LIVE).get(), System.nanoTime());
@@ -245,6 +252,15 @@ public final class EngineMonitor implements AutoCloseable {
             failureRecorded = true;
         } else if (!failureRecorded) {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_RUNNING);
+        }
+    }
+
+    private void sampleHistograms(final PipelineCounts counts) {
+        histograms.write(EngineHistogram.COMMIT.ordinal(), counts.commitTimes);
+        histograms.write(EngineHistogram.FSYNC.ordinal(), statistics.fsyncTimes);
+        histograms.write(EngineHistogram.APPLY.ordinal(), counts.applyTimes);
+        if (storage.state().tables().arena().memory() instanceof MissTimes cached) {
+            histograms.write(EngineHistogram.PAGE_MISS.ordinal(), cached.missTimes());
         }
     }
 
@@ -409,6 +425,7 @@ public final class EngineMonitor implements AutoCloseable {
         private final AtomicCounter forcedEntries;
         private final AtomicCounter forceTime;
         private final AtomicCounter forceTimeMax;
+        private final LatencyHistogram fsyncTimes = new LatencyHistogram();
         private final AtomicCounter[] dutyCycleMax = new AtomicCounter[AgentRole.values().length];
         /** Set before the agents start. */
         private SnapshotUpkeep upkeep;
@@ -436,6 +453,7 @@ public final class EngineMonitor implements AutoCloseable {
             forcedEntries.getAndAddRelease(entries);
             forceTime.getAndAddRelease(durationNs);
             forceTimeMax.proposeMaxRelease(durationNs);
+            fsyncTimes.record(durationNs, 1);
         }
 
         @Override

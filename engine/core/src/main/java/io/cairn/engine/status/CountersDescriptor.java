@@ -1,5 +1,6 @@
 package io.cairn.engine.status;
 
+import io.cairn.engine.status.layout.HistogramRegion;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
@@ -23,6 +24,7 @@ import java.util.function.Consumer;
  *       32       8  start of the process, ms since the epoch
  *       40       8  start of the node, ms since the epoch
  *       48       8  start of the process, in the kernel's ticks since the boot; 0 where it is not known, as in files of earlier versions
+ *      256          latency histograms, see {@link HistogramRegion}
  *     4096          metadata of the counters, as in Agrona's CountersReader (512 bytes each)
  *      ...          values of the counters (128 bytes each)
  *      ...          distinct error log, as in Agrona's DistinctErrorLog
@@ -33,7 +35,7 @@ final class CountersDescriptor {
     static final long MAGIC = 0x31_53_52_54_43_4e_52_43L;
     static final int VERSION = 1;
     static final int COUNTERS_MAX = 128;
-    static final int HEADER_LENGTH = 4096;
+    static final int HEADER_LENGTH = HistogramRegion.HEADER_LENGTH;
     static final int NO_AGENT = -1;
 
     private static final int MAGIC_OFFSET = 0;
@@ -64,6 +66,7 @@ final class CountersDescriptor {
         file.putLong(PROCESS_START_OFFSET, process.startMs());
         file.putLong(NODE_START_OFFSET, nodeStartMs);
         file.putLong(PROCESS_TICKS_OFFSET, process.startTicks());
+        HistogramRegion.format(file, EngineHistogram.values().length);
     }
 
     static void publish(final AtomicBuffer file) {

@@ -139,6 +139,16 @@ public final class CountersView implements AutoCloseable {
         return CounterSample.all(reader);
     }
 
+    /**
+     * The latency histograms as they are now.
+     *
+     * @return in the order of {@link EngineHistogram}; none if the node is of a version without them.
+     */
+    public synchronized List<HistogramSample> histograms() {
+        checkOpen();
+        return HistogramSample.all(reader);
+    }
+
     /** Every length in the log of errors is checked before any of them is believed. */
     private boolean isErrorLogSound() {
         int offset = 0;

@@ -98,7 +98,7 @@ final class MetricsExchange {
         }
         final List<CounterSample> samples = CounterSample.all(reader);
         if ("/metrics".equals(path)) {
-            return response("200 OK", PrometheusText.of(samples), CONTENT_TYPE, "", !isHead);
+            return response("200 OK", PrometheusText.of(samples, HistogramSample.all(reader)), CONTENT_TYPE, "", !isHead);
         }
         final String problem = "/health".equals(path) ? Readiness.notHealthy(samples) : Readiness.notReady(samples);
         return response(problem == null ? "200 OK" : "503 Service Unavailable", problem == null ? "ok\n" : problem + '\n', PLAIN, "", !isHead);

@@ -1,12 +1,18 @@
 package io.cairn.engine.status;
 
+import io.cairn.telemetry.LatencyHistogram;
+
+import java.math.BigDecimal;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Writes samples in the text exposition format of Prometheus, version 0.0.4.
  */
 final class PrometheusText {
     private static final double NANOSECONDS_PER_SECOND = 1e9;
+    /** Each bucket is a time series, so only the bounds 1, 2.5 and 5 of each decade are exported. */
+    private static final Set<Long> EXPORTED_DIGITS = Set.of(1L, 25L, 5L);
 
     private PrometheusText() {
     }
@@ -14,10 +20,11 @@ final class PrometheusText {
     /**
      * Render samples.
      *
-     * @param samples sorted by counter, so that the samples of a metric stand together as the format demands.
+     * @param samples    sorted by counter, so that the samples of a metric stand together as the format demands.
+     * @param histograms of the same node.
      * @return the text, ending with a line feed.
      */
-    static String of(final List<CounterSample> samples) {
+    static String of(final List<CounterSample> samples, final List<HistogramSample> histograms) {
         final StringBuilder text = new StringBuilder(8192);
         EngineCounter previous = null;
         for (final CounterSample sample : samples) {
@@ -44,7 +51,29 @@ final class PrometheusText {
             }
             text.append('\n');
         }
+        for (final HistogramSample histogram : histograms) {
+            append(text, histogram, samples.isEmpty() ? 0 : samples.get(0).nodeId());
+        }
         return text.toString();
+    }
+
+    private static void append(final StringBuilder text, final HistogramSample sample, final int nodeId) {
+        final String name = sample.histogram().metricName();
+        final String node = "{node=\"" + nodeId + '"';
+        text.append("# HELP ").append(name).append(' ').append(escaped(sample.histogram().help())).append('\n');
+        text.append("# TYPE ").append(name).append(" histogram\n");
+        long count = 0;
+        for (int bucket = 0; bucket < LatencyHistogram.BUCKETS; bucket++) {
+            count += sample.count(bucket);
+            final BigDecimal seconds = BigDecimal.valueOf(LatencyHistogram.upperBoundNs(bucket), 9).stripTrailingZeros();
+            final boolean isLast = bucket == LatencyHistogram.BUCKETS - 1;
+            if (isLast || EXPORTED_DIGITS.contains(seconds.unscaledValue().longValue())) {
+                text.append(name).append("_bucket").append(node).append(",le=\"").append(isLast ? "+Inf" : seconds.toPlainString()).append("\"} ")
+                    .append(count).append('\n');
+            }
+        }
+        text.append(name).append("_sum").append(node).append("} ").append(sample.sumNs() / NANOSECONDS_PER_SECOND).append('\n');
+        text.append(name).append("_count").append(node).append("} ").append(count).append('\n');
     }
 
     private static String escaped(final String help) {

@@ -100,6 +100,7 @@ public final class CountersFuzz implements FuzzTarget {
             for (final CounterSample sample : view.samples()) {
                 sample.label();
             }
+            view.histograms().forEach(sample -> sample.percentileNs(99));
             view.errors().forEach(error -> assertTrue(error.trace().length() <= ERROR_LOG_LENGTH));
         } catch (final StatusException refused) {
             assertTrue(refused.getMessage().contains(file.toString()), () -> Arrays.toString(refused.getMessage().getBytes(StandardCharsets.UTF_8)));

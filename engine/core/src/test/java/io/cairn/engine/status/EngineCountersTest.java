@@ -1,17 +1,23 @@
 package io.cairn.engine.status;
 
+import io.cairn.engine.status.layout.HistogramRegion;
+import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.wal.io.SmallDisk;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.CountersReader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.DoubleStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -108,6 +114,50 @@ class EngineCountersTest {
             assertEquals(0, value(view.samples(), "term"));
             assertEquals(0, counters.counter(EngineCounter.TERM).get());
         }
+    }
+
+    @Test
+    void shouldRoundPercentilesUpToTheBoundOfTheirBucket() {
+        final Path file = dir.resolve("counters.dat");
+        try (EngineCounters counters = create(file); CountersView view = CountersView.open(file)) {
+            assertEquals(Double.NaN, view.histograms().get(0).percentileNs(50));
+            final LatencyHistogram histogram = new LatencyHistogram();
+            histogram.record(-5, 500);
+            histogram.record(1_001, 490);
+            histogram.record(10_000_000_000L, 9);
+            histogram.record(10_000_000_001L, 1);
+            HistogramRegion.of(counters.reader()).write(0, histogram);
+
+            final HistogramSample sample = view.histograms().get(0);
+            assertEquals(1_000, sample.count());
+            assertEquals(100_000_490_491.0, sample.sumNs());
+            assertEquals(List.of(1e3, 1e3, 1.2e3, 1.2e3, 1e10, Double.POSITIVE_INFINITY),
+                DoubleStream.of(0, 50, 50.01, 99, 99.9, 100).map(sample::percentileNs).boxed().toList());
+            assertEquals(0, view.histograms().get(1).count());
+            assertThrows(IllegalArgumentException.class, () -> sample.percentileNs(Double.NaN));
+            assertThrows(IllegalArgumentException.class, () -> sample.since(view.histograms().get(1)));
+        }
+    }
+
+    /** Released readers refuse any other version, number of counters or length. */
+    @Test
+    void shouldKeepTheLayoutOfVersionsWithoutHistograms() throws IOException {
+        final Path file = dir.resolve("counters.dat");
+        create(file).close();
+        final ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
+        assertEquals(List.of(1, 128, 4096 + 128 * 640 + ERROR_LOG_LENGTH), List.of(bytes.getInt(8), bytes.getInt(12), bytes.capacity()));
+
+        Files.write(file, bytes.put(56, new byte[4096 - 56]).array());
+        try (CountersView view = CountersView.open(file)) {
+            assertEquals(List.of(), view.histograms());
+            assertFalse(view.samples().isEmpty());
+        }
+    }
+
+    @Test
+    void shouldFindNoHistogramsBesideCountersThatAreNotOfANode() {
+        final CountersReader reader = new CountersReader(new UnsafeBuffer(ByteBuffer.allocateDirect(512)), new UnsafeBuffer(new byte[128]));
+        assertEquals(List.of(), HistogramSample.all(reader));
     }
 
     @Test

@@ -1,6 +1,8 @@
 package io.cairn.engine.status;
 
 import io.cairn.engine.raft.MemberCondition;
+import io.cairn.engine.status.layout.HistogramRegion;
+import io.cairn.telemetry.LatencyHistogram;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -40,7 +42,7 @@ class PrometheusEndpointTest {
 
     @Test
     void shouldGiveTheClusterIdAsALabel() {
-        final String text = PrometheusText.of(List.of(new CounterSample(EngineCounter.CLUSTER_INFO, null, 3, 0x7e81ba0336145bf7L)));
+        final String text = PrometheusText.of(List.of(new CounterSample(EngineCounter.CLUSTER_INFO, null, 3, 0x7e81ba0336145bf7L)), List.of());
         assertTrue(text.endsWith("\ncairn_cluster_info{node=\"3\",cluster_id=\"7e81ba0336145bf7\"} 1\n"), text);
     }
 
@@ -50,6 +52,11 @@ class PrometheusEndpointTest {
         counters.counter(EngineCounter.FORCES).setRelease(8);
         counters.counter(EngineCounter.FORCE_TIME).setRelease(1_500_000_000L);
         counters.dutyCycleMax(AgentKind.SYNCER).setRelease(2_000_000L);
+        final LatencyHistogram fsyncs = new LatencyHistogram();
+        fsyncs.record(1_000_000, 2);
+        fsyncs.record(1_500_000, 4);
+        fsyncs.record(20_000_000_000L, 1);
+        HistogramRegion.of(counters.reader()).write(EngineHistogram.FSYNC.ordinal(), fsyncs);
         final HttpResponse<String> response;
         try (PrometheusEndpoint endpoint = PrometheusEndpoint.launch(counters.reader(), "127.0.0.1", 0)) {
             response = ask(endpoint.port(), "GET", "/metrics");
@@ -63,6 +70,19 @@ class PrometheusEndpointTest {
         assertTrue(text.contains("\ncairn_force_time_seconds_total{node=\"3\"} 1.5\n"), text);
         assertTrue(text.contains("\ncairn_duty_cycle_max_seconds{node=\"3\",agent=\"syncer\"} 0.002\n"), text);
         assertTrue(text.contains("\ncairn_log_disk_bytes{node=\"3\"} 0\n"), text);
+        final String fsync = text.replace("cairn_fsync_duration_seconds", "fsync");
+        assertTrue(fsync.contains("# TYPE fsync histogram\nfsync_bucket{node=\"3\",le=\"0.000001\"} 0\n"), text);
+        assertTrue(fsync.contains("""
+            fsync_bucket{node="3",le="0.0005"} 0
+            fsync_bucket{node="3",le="0.001"} 2
+            fsync_bucket{node="3",le="0.0025"} 6
+            """), text);
+        assertTrue(fsync.contains("""
+            fsync_bucket{node="3",le="10"} 6
+            fsync_bucket{node="3",le="+Inf"} 7
+            fsync_sum{node="3"} 20.008
+            fsync_count{node="3"} 7
+            """), text);
         judgeFormat(text);
     }
 
@@ -79,14 +99,15 @@ class PrometheusEndpointTest {
                 typed = false;
                 assertTrue(families.add(family), line);
             } else if (line.startsWith("# TYPE ")) {
-                assertTrue(line.matches("# TYPE " + family + " (counter|gauge)"), line);
+                assertTrue(line.matches("# TYPE " + family + " (counter|gauge|histogram)"), line);
                 typed = true;
             } else {
-                assertTrue(typed && line.matches(family + "\\{node=\"\\d+\"(,agent=\"[a-z]+\")?} -?[0-9.E-]+"), line);
+                assertTrue(typed && line.matches(
+                    family + "(_bucket|_sum|_count)?\\{node=\"\\d+\"(,agent=\"[a-z]+\"|,le=\"([0-9.]+|\\+Inf)\")?} -?[0-9.E-]+"), line);
                 assertTrue(samples.add(line.substring(0, line.indexOf('}'))), line);
             }
         }
-        assertEquals(EngineCounter.values().length, families.size());
+        assertEquals(EngineCounter.values().length + EngineHistogram.values().length, families.size());
     }
 
     @Test

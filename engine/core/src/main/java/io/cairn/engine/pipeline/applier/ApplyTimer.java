@@ -18,6 +18,7 @@ final class ApplyTimer {
     private long startNs;
     private long batchCount;
     private long sampleNsPerEntry;
+    private long smallBatchesSinceSample;
 
     ApplyTimer(final NanoClock clock, final PipelineCounts counts) {
         this.clock = clock;
@@ -34,15 +35,25 @@ final class ApplyTimer {
             return;
         }
         final long measuredNs = isTimed ? clock.nanoTime() - startNs : 0;
-        if (isTimed && entries < PipelineCounts.APPLY_SAMPLE) {
+        smallBatchesSinceSample += entries < PipelineCounts.APPLY_SAMPLE ? 1 : 0;
+        if (entries >= PipelineCounts.APPLY_SAMPLE) {
+            counts.applyTimes.record(measuredNs, 1);
+        } else if (isTimed) {
+            counts.applyTimes.record(measuredNs, smallBatchesSinceSample);
+            smallBatchesSinceSample = 0;
             sampleNsPerEntry = measuredNs / entries;
             batchCount = measuredNs > SAMPLE_MAX_NS ? 0 : batchCount;
         }
-        add(isTimed ? measuredNs : sampleNsPerEntry * entries);
+        addToTotal(isTimed ? measuredNs : sampleNsPerEntry * entries);
     }
 
     /** Counts work that was timed on its own. */
     void add(final long durationNs) {
+        counts.applyTimes.record(durationNs, 1);
+        addToTotal(durationNs);
+    }
+
+    private void addToTotal(final long durationNs) {
         counts.applyTimeNs.set(counts.applyTimeNs.getPlain() + durationNs);
         if (durationNs > counts.applyTimeMaxNs.getPlain()) {
             counts.applyTimeMaxNs.set(durationNs);

@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.node.storage.ClockFile;
+import io.cairn.telemetry.LatencyHistogram;
 
 import java.util.concurrent.atomic.LongAdder;
 
@@ -79,6 +80,10 @@ public final class PipelineCounts {
     public final Position applyTimeNs = new Position(0);
     /** Applier: longest of the batches that were timed, ns. */
     public final Position applyTimeMaxNs = new Position(0);
+    /** Applier: time of each batch, estimated as {@link #applyTimeNs} is. */
+    public final LatencyHistogram applyTimes = new LatencyHistogram();
+    /** Sequencer: time from appending an entry to committing it. */
+    public final LatencyHistogram commitTimes = new LatencyHistogram();
     /** Applier: live pages of the state. */
     public final Position livePages = new Position(0);
     /** Applier: pages of the state ever used. */

@@ -24,6 +24,7 @@ final class LogTail {
     private final PipelineCounts counts;
     private final Wakeup syncerWakeup;
     private final Durability durability;
+    private final CommitTimer commitTimer;
     private final UnsafeBuffer empty = new UnsafeBuffer(new byte[8]);
     private final int emptyCrc = Crc32c.compute(empty, 0, 0);
     private final Span stall = new Span(Operation.WRITE_STALL);
@@ -42,12 +43,14 @@ final class LogTail {
         final PipelinePositions positions,
         final PipelineCounts counts,
         final Wakeup syncerWakeup,
-        final Durability durability) {
+        final Durability durability,
+        final CommitTimer commitTimer) {
         this.control = control;
         this.positions = positions;
         this.counts = counts;
         this.syncerWakeup = syncerWakeup;
         this.durability = durability;
+        this.commitTimer = commitTimer;
         core = member.core;
         log = member.log;
         lastIndex = core.lastIndex();
@@ -163,6 +166,7 @@ final class LogTail {
         log.publish();
         core.log().onAppendedUpTo(lastIndex);
         positions.appended.set(lastIndex);
+        commitTimer.onAppended(core.term(), lastIndex, commandCount - counts.commands.getPlain());
         counts.commands.set(commandCount);
         counts.commandBytes.set(commandBytes);
         if (durability == Durability.GROUP) {

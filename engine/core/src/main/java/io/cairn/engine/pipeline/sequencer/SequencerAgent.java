@@ -101,6 +101,7 @@ public final class SequencerAgent implements Agent {
     private final DivergenceEntries divergence;
     private final RequestAdmission requests;
     private final ElectionSpan election;
+    private final CommitTimer commitTimer;
 
     private long taken;
     private long lastLookMs;
@@ -161,7 +162,8 @@ public final class SequencerAgent implements Agent {
             health = null;
             control = new MemberControl(member, null, null, positions, applier.digests(), reports);
         }
-        tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability);
+        commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
+        tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
         rules = new RulesEntries(member, replicator == null ? null : replicator.machines(), positions, tail);
         divergence = replicator == null ? null : new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
         requests = new RequestAdmission(settings, member, path, tail, ticks, rules, queries, reports);
@@ -171,6 +173,14 @@ public final class SequencerAgent implements Agent {
         // At once: a wall clock that is set before the first cycle would count as one that was set while the node was off.
         logClock.update(epochClock.time(), nanoClock.nanoTime() + counts.sleptNs.get(), false);
         committed = core.commitIndex();
+    }
+
+    /** Without background threads there is no monitor to read the histogram. */
+    private static long commitSampleEntries(final NodeSettings settings, final Durability durability) {
+        if (!settings.backgroundThreads()) {
+            return Long.MAX_VALUE;
+        }
+        return durability == Durability.GROUP ? 1 : CommitTimer.UNSYNCED_SAMPLE_ENTRIES;
     }
 
     @Override
@@ -440,6 +450,7 @@ public final class SequencerAgent implements Agent {
             positions.serving.set(commitIndex);
         }
         applierWakeup.signal();
+        commitTimer.onCommitted(core.term(), commitIndex);
         return 1;
     }
 

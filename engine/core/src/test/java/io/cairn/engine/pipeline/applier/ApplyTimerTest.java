@@ -29,6 +29,19 @@ final class ApplyTimerTest {
         assertEquals(nowNs, counts.applyTimeNs.get());
     }
 
+    @Test
+    void shouldWeighASampleByTheBatchesThatItStandsFor() {
+        apply(1 + 2 * PipelineCounts.APPLY_SAMPLE, 1_000);
+        timer.beginBatch(200);
+        nowNs += 1_200;
+        timer.endBatch(200);
+        timer.add(1_500);
+
+        assertEquals(1 + 2 * PipelineCounts.APPLY_SAMPLE, counts.applyTimes.count(0));
+        assertEquals(1, counts.applyTimes.count(1));
+        assertEquals(1, counts.applyTimes.count(2));
+    }
+
     /** @return the time that was counted for these batches of one entry. */
     private long apply(final int batches, final long eachNs) {
         final long beforeNs = counts.applyTimeNs.get();

@@ -1,0 +1,84 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import io.cairn.telemetry.LatencyHistogram;
+import org.agrona.concurrent.NanoClock;
+
+/**
+ * Measures the time from appending entries to committing them. A sample is the last entry of a batch, and stands for all entries since the sample
+ * before. Many samples can be pending, so a stall counts for every entry that it delays. Owner: the Sequencer.
+ */
+final class CommitTimer {
+    /** Entries per sample where a commit waits for no fsync, and two clock reads would cost as much as a put. */
+    static final int UNSYNCED_SAMPLE_ENTRIES = 64;
+    static final int CAPACITY = 1024;
+
+    private final NanoClock clock;
+    private final LatencyHistogram histogram;
+    private final long sampleEntries;
+    private final long[] indices = new long[CAPACITY];
+    private final long[] startsNs = new long[CAPACITY];
+    private final long[] weights = new long[CAPACITY];
+
+    private long head;
+    private long tail;
+    private long pendingTerm;
+    private long unsampledEntries;
+
+    /** @param sampleEntries a batch is sampled once so many entries were appended since the last sample. */
+    CommitTimer(final NanoClock clock, final LatencyHistogram histogram, final long sampleEntries) {
+        this.clock = clock;
+        this.histogram = histogram;
+        this.sampleEntries = sampleEntries;
+    }
+
+    void onAppended(final long term, final long lastIndex, final long entries) {
+        unsampledEntries += entries;
+        if (unsampledEntries >= sampleEntries) {
+            sample(term, lastIndex);
+        }
+    }
+
+    private void sample(final long term, final long lastIndex) {
+        forgetUnless(term);
+        if (tail - head < CAPACITY) {
+            startsNs[slot(tail)] = clock.nanoTime();
+            weights[slot(tail)] = 0;
+            tail++;
+        }
+        // If the queue is full the newest sample takes these entries too, which overstates their time.
+        indices[slot(tail - 1)] = lastIndex;
+        weights[slot(tail - 1)] += unsampledEntries;
+        unsampledEntries = 0;
+    }
+
+    void onCommitted(final long term, final long commitIndex) {
+        if (isDue(commitIndex)) {
+            record(term, commitIndex);
+        }
+    }
+
+    private void record(final long term, final long commitIndex) {
+        forgetUnless(term);
+        final long nowNs = clock.nanoTime();
+        while (isDue(commitIndex)) {
+            histogram.record(nowNs - startsNs[slot(head)], weights[slot(head)]);
+            head++;
+        }
+    }
+
+    private boolean isDue(final long commitIndex) {
+        return head != tail && indices[slot(head)] <= commitIndex;
+    }
+
+    /** Another leader may have replaced the entries of an earlier term. */
+    private void forgetUnless(final long term) {
+        if (term != pendingTerm) {
+            pendingTerm = term;
+            head = tail;
+        }
+    }
+
+    private static int slot(final long sequence) {
+        return (int)sequence & CAPACITY - 1;
+    }
+}
