@@ -42,8 +42,8 @@ final class TimelineChart {
         for (final Timeline.Spike spike : timeline.spikes()) {
             drawSpan("band", spike.startNs(), spike.latencyNs(), TOP, bottom - TOP, "");
         }
-        drawLatency("worst", timeline.worstNs());
         drawLatency("mean", timeline.meanNs());
+        drawLatency("worst", timeline.worstNs());
         for (int i = 0; i < timeline.lanes().size(); i++) {
             drawLane(i);
         }
@@ -78,7 +78,7 @@ final class TimelineChart {
         for (int i = 0; i < latenciesNs.size(); i++) {
             if (latenciesNs.get(i) > 0) {
                 final double gapNs = (double) (i - previous - 1) * timeline.intervalNs();
-                final boolean isJoined = previous >= 0 && (gapNs == 0 || timeline.worstNs().get(i) < gapNs);
+                final boolean isJoined = previous >= 0 && (gapNs == 0 || timeline.worstNs().get(i) < gapNs / 2);
                 path.append(String.format(Locale.ROOT, isJoined ? "L%.1f %.1f" : "M%.1f %.1fh0", x((i + 0.5) * timeline.intervalNs()),
                     y(latenciesNs.get(i))));
                 previous = i;
@@ -134,7 +134,7 @@ final class TimelineChart {
 
     private String colour(final String laneName) {
         final int index = timeline.lanes().stream().map(Timeline.Lane::name).toList().indexOf(laneName);
-        return index < 0 ? "plain" : "c" + index % Html.PALETTE;
+        return index < 0 || index >= Html.PALETTE ? "plain" : "c" + index;
     }
 
     private void print(final String format, final Object... arguments) {
