@@ -123,6 +123,24 @@ final class FullVolumeTest {
 
     @Test
     @Tag("full")
+    void shouldKeepTheLogOfAnExplicitFallbackAtAStartWithoutRoom() {
+        rig = new VolumeRig(1, VOLUME_BYTES).set("snapshot.fallback", "true").launch();
+        rig.load(KEYS_PER_VOLUME / 10);
+        for (int round = 0; !hasFallback(); round++) {
+            assertTrue(round < 100, rig::describe);
+            rig.overwrite(50, rig.versions.size());
+        }
+        rig.disks[0].capacityBytes(0);
+        assertEquals(ReplyStatus.NO_SPACE, rig.write(KEYS_PER_VOLUME * 100, () -> rig.versions.lastKey() + 1, true), rig::describe);
+
+        for (int start = 0; start < 3; start++) {
+            restart("kill");
+            assertTrue(rig.members[0].firstIndex() <= rig.snapshots(0).releasableIndex() + 1, rig::describe);
+        }
+    }
+
+    @Test
+    @Tag("full")
     void shouldTakeSingleDeletesAndThenWritesWhenMembersAreEquallyFull() {
         rig = new VolumeRig(3, VOLUME_BYTES).launch();
         fillCluster();

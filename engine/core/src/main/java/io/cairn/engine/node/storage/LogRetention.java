@@ -1,5 +1,6 @@
 package io.cairn.engine.node.storage;
 
+import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.wal.WriteAheadLog;
@@ -31,7 +32,16 @@ public final class LogRetention {
     /** Whether the user has chosen the trailing log, which is then kept even where disk is to be given back. A profile does not count. */
     public static boolean isExplicit(final EffectiveConfiguration configuration) {
         return Stream.of(ConfigKeys.LOG_TRAILING_ENTRIES, ConfigKeys.LOG_TRAILING_BYTES_MAX, ConfigKeys.LOG_TRAILING_BYTES)
-            .anyMatch(key -> configuration.setting(key).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0);
+            .anyMatch(key -> isSetByUser(configuration, key));
+    }
+
+    /** Whether the user has asked for the fallback, which then stays, with its log, even on a full volume. */
+    public static boolean isFallbackRequired(final EffectiveConfiguration configuration) {
+        return configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK) && isSetByUser(configuration, ConfigKeys.SNAPSHOT_FALLBACK);
+    }
+
+    private static boolean isSetByUser(final EffectiveConfiguration configuration, final ConfigKey key) {
+        return configuration.setting(key).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0;
     }
 
     /** The size of the segments before {@link #releasableIndex}, less those that the log keeps by itself. */

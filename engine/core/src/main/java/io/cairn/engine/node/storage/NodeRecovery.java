@@ -330,12 +330,12 @@ final class NodeRecovery {
     }
 
     /**
-     * A log without room for another segment keeps nobody from opening it: if what was restored is intact, the log need not reach back
-     * before it.
+     * Frees a segment if the log has no room for another one. If the restored snapshot is intact, the log need not reach back before it, unless the
+     * user has asked for the fallback.
      */
     private void relieveLog() {
         if (!log.allocator().hasRoom() && appliedIndex > 0 && snapshots.isWhole(state.get().manifest())) {
-            log.relievePrefix(appliedIndex);
+            log.relievePrefix(LogRetention.isFallbackRequired(configuration) ? snapshots.releasableIndex() : appliedIndex);
             log.allocator().doWork();
         }
     }

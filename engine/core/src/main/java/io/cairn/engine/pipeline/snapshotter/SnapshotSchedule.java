@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.node.storage.LogRetention;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.node.storage.NodeStorage;
@@ -90,7 +91,7 @@ final class SnapshotSchedule {
         final EffectiveConfiguration configuration = settings.configuration();
         final SimulationHooks hooks = settings.hooks();
         final boolean hasFallback = configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK);
-        final boolean isExplicit = configuration.setting(ConfigKeys.SNAPSHOT_FALLBACK).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0;
+        final boolean isRequired = LogRetention.isFallbackRequired(configuration);
         return new PlanLimits(
             configuration.integer(ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES),
             hooks.scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES)),
@@ -99,7 +100,7 @@ final class SnapshotSchedule {
             configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL),
             hooks.scaled(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY)),
             hooks.scaled(UNIT_BYTES),
-            hasFallback && !isExplicit,
+            hasFallback && !isRequired,
             hasFallback);
     }
 
