@@ -265,23 +265,35 @@ final class ClusterInvariants {
     }
 
     /**
-     * Beyond what a majority survives: one member holds an entry undecided, so that it may have been acknowledged, and what another voter promised is
-     * gone with its directory, or that voter does not come back. The cluster stops then rather than lies, and says so.
+     * Whether only an operator can decide about a damaged entry that may have been acknowledged, and its holder reports that. Either the entry is
+     * undecided and another voter has lost its directory or does not come back, or the other voters' logs are unverified after unclean stops.
      *
      * @param isGone whether a member is down for good.
      */
     boolean isLeftToAPerson(final IntPredicate isGone) {
         for (int id = 0; id < members.size(); id++) {
             final FaultyRange range = engine(id) == null ? null : EngineAccess.log(engine(id)).repairs().from(0);
-            if (range != null && range.isUndecided()) {
+            if (range != null) {
                 final MemberStatus status = EngineAccess.control(engine(id)).status();
                 final boolean isSaid = status.notice().contains("is damaged and no member that answers can send it");
-                if (isSaid && isPromiseLost(status.configuration().membership(), isGone)) {
+                final Membership membership = status.configuration().membership();
+                final boolean isOpen = range.isUndecided() ? isPromiseLost(membership, isGone) :
+                    isMajorityInDoubt(membership.voters(), id) || isMajorityInDoubt(membership.outgoing(), id);
+                if (isSaid && isOpen) {
                     return true;
                 }
             }
         }
         return false;
+    }
+
+    /** Whether unverified logs leave no majority that can deny having acknowledged the holder's damaged entry. */
+    private boolean isMajorityInDoubt(final long voters, final int holder) {
+        long unverified = 0;
+        for (int id = 0; id < members.size(); id++) {
+            unverified |= id != holder && engine(id) != null && EngineAccess.log(engine(id)).repairs().isUnverified() ? 1L << id : 0;
+        }
+        return (voters & unverified) != 0 && 2 * Long.bitCount(voters & ~unverified & ~(1L << holder)) <= Long.bitCount(voters);
     }
 
     private boolean isPromiseLost(final Membership membership, final IntPredicate isGone) {

@@ -67,6 +67,8 @@ final class SimulatedMember {
     private boolean isProvable = true;
     /** Of its log when it last ended. */
     private long firstIndex = 1;
+    /** Read errors that outlast the retries count as damage, so a snapshot of an intact disk may have been set aside. */
+    private boolean hasSetAside;
     private int bitsFlipped;
     private int diskCount;
 
@@ -143,6 +145,7 @@ final class SimulatedMember {
         if (engine != null) {
             wasRebuilding = false;
             firstIndex = engine.firstIndex();
+            hasSetAside |= EngineAccess.snapshots(engine).damage().damagedCount() > 0;
             coverage.add(Coverage.Event.RECORDS_REPAIRED, engine.repairedRecords());
             coverage.add(Coverage.Event.PAGE_EVICTED, EngineAccess.evictionCount(engine));
             coverage.add(Coverage.Event.PAGE_EVICTED_BY_2Q, EngineAccess.probationEvictionCount(engine));
@@ -612,9 +615,10 @@ final class SimulatedMember {
         }
     }
 
-    /** A member may install a snapshot, which has no fallback at first, and a restored node begins without one. */
+    /** A member may install a snapshot, which has no fallback at first. A node that was restored, or has used its fallback, has none either. */
     private void checkFallback() {
-        if (mix.variant().isSingleNode() && !isRecovered && settings.keepsFallback(true) && !snapshots.hasFallback(disk, firstIndex)) {
+        final boolean mustHaveOne = mix.variant().isSingleNode() && !isRecovered && !hasSetAside;
+        if (mustHaveOne && settings.keepsFallback(true) && !snapshots.hasFallback(disk, firstIndex)) {
             if (settings.keepsFallback(!mix.variant().hasVolume() && !mayFail && !hasFailed)) {
                 throw new AssertionError("no fallback: the log begins at entry " + firstIndex + ", and every snapshot that it continues " +
                     "shares a file with the newest");

@@ -107,7 +107,7 @@ final class SimulationTest {
     /** As above, for seeds that need their variants. */
     @Tag("full")
     @ParameterizedTest
-    @ValueSource(longs = {99, 911, 7000122, 7000165, 7100820, 7100853, 247})
+    @ValueSource(longs = {99, 911, 7000122, 7000165, 7100820, 7100853, 247, 101535, 101768, 101808})
     void shouldHoldEveryInvariantWhereAVariantOnceBrokeOne(final long seed) {
         new Simulation(seed).run();
     }
