@@ -87,21 +87,22 @@ final class ChainPartsTest {
         final long heldIndex = rig.members[leader].appendedIndex();
         rig.overwrite(KEYS / 2, KEYS);
         final SnapshotManifest newest = cleanOneCycle(leader);
-        final long chainBytes = rig.snapshots(leader).chainBytes(newest);
         rig.driveUntil("the log is released", () -> rig.members[leader].firstIndex() > heldIndex + 1);
         rig.driveUntil("an earlier transfer is given up", () -> rig.snapshots(leader).listWithParts().get(0).name().equals(newest.oldest()));
 
-        for (int part = 1; part <= 3; part++) {
-            final long bytes = part * chainBytes / 5;
+        final List<SnapshotManifest> parts = rig.snapshots(leader).listWithParts().stream().filter(each -> each.index() < newest.index()).toList();
+        assertTrue(parts.size() >= 2, parts::toString);
+        for (final SnapshotManifest part : parts) {
             rig.launch(receiver);
             assertEquals(List.of(), rig.members[receiver].warnings().stream().filter(line -> line.contains("snapshot")).toList());
-            rig.driveUntil("parts are received", () -> rig.snapshots(receiver).allBytes() >= bytes);
+            rig.driveUntil("parts are received", () -> rig.snapshots(receiver).contains(part));
             assertTrue(rig.snapshots(receiver).newestIndex() < newest.index());
-            rig.crash(receiver, part % 2 == 0);
+            rig.crash(receiver, parts.indexOf(part) % 2 == 1);
         }
         rig.launch(receiver);
         rig.driveUntil("the snapshot is installed", () -> rig.members[receiver].appliedIndex() >= newest.index());
-        assertTrue(rig.members[receiver].pipeline().counts().snapshotBytesReceived.get() < chainBytes / 2, "parts were sent again");
+        final long repeatedBytes = rig.members[receiver].pipeline().counts().snapshotBytesReceived.get() - newest.storedBytes();
+        assertTrue(parts.stream().allMatch(part -> repeatedBytes < part.storedBytes()), "parts were sent again");
         assertHasParts(rig.members[receiver]);
 
         rig.overwrite(PUTS_PER_SNAPSHOT, KEYS);
