@@ -6,6 +6,7 @@ import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.wal.io.StorageIo;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -153,14 +154,17 @@ final class SnapshotShelf {
         }
     }
 
-    /** Sets aside the rejected snapshots after an index. One that cannot be renamed is tried again by the next call. */
+    /**
+     * Sets aside the rejected snapshots after an index, newest first, so that neither a crash nor an error leaves one without its base. After an
+     * error the next call does the rest.
+     */
     void renameRejected(final long afterIndex) {
-        for (final String name : List.copyOf(rejected)) {
+        for (final String name : rejected.stream().sorted(Comparator.reverseOrder()).toList()) {
             if (SnapshotNames.index(name) > afterIndex) {
                 final String error = directory.mayContain(name) ? directory.setAside(name) : null;
                 if (error != null) {
                     error("the snapshot " + name + " is damaged, and " + error);
-                    continue;
+                    return;
                 }
                 rejected.remove(name);
                 damaged.remove(name + SnapshotNames.DAMAGED);
