@@ -165,4 +165,31 @@ final class ChainUpkeep {
         Cleaning.follow(usage, chain);
         return CleaningPace.roomBytes(storedBytes(chain), Cleaning.oldestFirst(usage.liveBytes()));
     }
+
+    /**
+     * The free bytes that a compaction beside a fallback needs until it has freed more than it took. An element that is clean becomes the fallback,
+     * which frees only what is older than its own chain. This depends on the files alone, so it counts what an interrupted compaction has done.
+     */
+    long roomBesideFallbackBytes(final List<SnapshotManifest> chain, final boolean countsLog) {
+        Cleaning.follow(usage, chain);
+        final long[] liveBytes = Cleaning.oldestFirst(usage.liveBytes());
+        final List<SnapshotManifest> all = catalog.withParts();
+        long neededBytes = 0;
+        long copiedBytes = 0;
+        long freedBytes = 0;
+        long removedBytes = 0;
+        for (int i = 0, removed = 0; i < liveBytes.length; i++) {
+            copiedBytes += liveBytes[i];
+            neededBytes = Math.max(neededBytes, copiedBytes - freedBytes);
+            final List<SnapshotManifest> fallback = catalog.chain(chain.get(chain.size() - 1 - i));
+            while (fallback != null && all.get(removed).name().compareTo(fallback.get(fallback.size() - 1).name()) < 0) {
+                removedBytes += all.get(removed++).storedBytes();
+            }
+            freedBytes = fallback == null ? freedBytes : removedBytes + (countsLog ? logBytes(fallback.get(0).index()) : 0);
+            if (freedBytes > copiedBytes) {
+                return neededBytes;
+            }
+        }
+        return Math.max(neededBytes, 2 * copiedBytes - freedBytes);
+    }
 }

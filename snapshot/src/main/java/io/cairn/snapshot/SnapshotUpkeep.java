@@ -43,8 +43,10 @@ public final class SnapshotUpkeep {
     /** Whether {@link #idle} has begun the compaction. */
     private boolean isIdleCompaction;
     private long settledAt = UNSETTLED;
-    private SnapshotManifest measured;
+    private long measuredAt = -1;
+    private boolean isLogApart;
     private long roomBytes;
+    private long roomBesideFallbackBytes;
     private volatile long removedCount;
     private volatile long rewriteCount;
     private volatile long writtenBytes;
@@ -174,8 +176,14 @@ public final class SnapshotUpkeep {
     public void shortOfSpace(final boolean value) {
         if (value != isShortOfSpace) {
             isShortOfSpace = value;
+            measuredAt = -1;
             settledAt = UNSETTLED;
         }
+    }
+
+    /** @return the last value of {@link #shortOfSpace}. */
+    public boolean isShortOfSpace() {
+        return isShortOfSpace;
     }
 
     /**
@@ -193,19 +201,42 @@ public final class SnapshotUpkeep {
      * @return bytes; the size of the state if the index cannot be read, or if the format has no cleaning.
      */
     public long cleaningRoomBytes() {
+        measureRoom();
+        return roomBytes;
+    }
+
+    /**
+     * As {@link #cleaningRoomBytes}, for a compaction beside the fallback, until it has freed more than it took.
+     *
+     * @return bytes; twice the size of the state if the index cannot be read, or if the format has no cleaning.
+     */
+    public long roomBesideFallbackBytes() {
+        measureRoom();
+        return roomBesideFallbackBytes;
+    }
+
+    /** @param value true if the log has a volume of its own, so that releasing it makes no room for snapshots. */
+    public void logApart(final boolean value) {
+        isLogApart = value;
+    }
+
+    private void measureRoom() {
         final SnapshotManifest newest = shelf.catalog.newest();
-        if (newest != measured && writer == null && rewrite == null) {
-            measured = newest;
+        if (measuredAt != shelf.catalog.changes() && writer == null && rewrite == null) {
+            measuredAt = shelf.catalog.changes();
             roomBytes = newest == null ? 0 : newest.liveStoredBytes();
+            roomBesideFallbackBytes = 2 * roomBytes;
             try {
-                roomBytes = newest == null || !newest.layout().header().hasRecords() ? roomBytes : chain.roomBytes(shelf.catalog.chain(newest));
+                if (newest != null && newest.layout().header().hasRecords()) {
+                    roomBytes = chain.roomBytes(shelf.catalog.chain(newest));
+                    roomBesideFallbackBytes = chain.roomBesideFallbackBytes(shelf.catalog.chain(newest), !isLogApart);
+                }
             } catch (final DamagedChainException e) {
                 damage = e;
             } catch (final StorageException unknown) {
                 // The next snapshot reads the same files, and reports the error.
             }
         }
-        return roomBytes;
     }
 
     /**

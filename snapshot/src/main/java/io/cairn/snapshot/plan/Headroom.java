@@ -43,7 +43,8 @@ final class Headroom {
         if (now.isWriting && copiesFreeNothing(limits, now)) {
             return Math.max(0, headroomBytes) / 2;
         }
-        return canCompact(limits, now) ? Math.max(leastBytes / 2, fileBytes - now.nextDirtyBytes) : 0;
+        final long fittingBytes = mustKeepFallback(limits) ? Math.max(0, copyRoomBytes(now) - now.nextDirtyBytes) : Long.MAX_VALUE;
+        return canCompact(limits, now) ? Math.min(fittingBytes, Math.max(leastBytes / 2, fileBytes - now.nextDirtyBytes)) : 0;
     }
 
     /** Smaller files would make the chain too long. */
@@ -64,7 +65,7 @@ final class Headroom {
     }
 
     /** A fallback that must stay keeps the old files, and only a compaction is sure to go on until they are freed. */
-    private static boolean copiesFreeNothing(final PlanLimits limits, final Measurements now) {
+    static boolean copiesFreeNothing(final PlanLimits limits, final Measurements now) {
         return mustKeepFallback(limits) && !now.isCompacting;
     }
 
@@ -106,7 +107,10 @@ final class Headroom {
         // Cycles that were begun, perhaps before a restart, go on step by step as long as that leaves the margin to deletes.
         final long stepBytes = Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now)) + marginBytes(limits, now.freeBytes + now.usedBytes);
         final long cycleBytes = now.isFull || now.isCompacting ? Math.min(now.cycleRoomBytes, stepBytes) : now.cycleRoomBytes;
-        final long roomBytes = mustKeepFallback(limits) ? cycleBytes : now.cleaningRoomBytes;
-        return now.freeBytes - now.unwrittenBytes + now.copyingBytes > roomBytes + now.overheadBytes;
+        return copyRoomBytes(now) > (mustKeepFallback(limits) ? Math.min(cycleBytes, now.cycleRoomBytesMin) : now.cleaningRoomBytes);
+    }
+
+    private static long copyRoomBytes(final Measurements now) {
+        return now.freeBytes - now.unwrittenBytes + now.copyingBytes - now.overheadBytes;
     }
 }

@@ -77,6 +77,8 @@ public final class Measurements {
     public long cleaningRoomBytes;
     /** The same while a fallback is kept: the rest of two cycles, less the old fallback that the first one frees. */
     public long cycleRoomBytes;
+    /** The room that a compaction beside the fallback needs until it has freed more than it took. */
+    public long cycleRoomBytesMin = Long.MAX_VALUE / 4;
     /** The files of a state machine, which each snapshot writes again. */
     public long machineBytes;
     /** Whether the log has been compacted and no fallback is left that it continues. */

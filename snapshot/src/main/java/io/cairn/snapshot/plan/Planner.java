@@ -115,7 +115,8 @@ public final class Planner {
         if (configured != Reason.NONE) {
             return configured;
         }
-        if (now.isLogFull && !now.isFreeing) {
+        // Beside a fallback that must stay, only a compaction frees log, and other snapshots would use up its room.
+        if (now.isLogFull && !now.isFreeing && !Headroom.copiesFreeNothing(limits, now)) {
             return Reason.LOG_FULL;
         }
         if (now.isCacheDirty) {

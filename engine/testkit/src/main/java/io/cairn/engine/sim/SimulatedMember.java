@@ -617,6 +617,7 @@ final class SimulatedMember {
 
     /** A member may install a snapshot, which has no fallback at first. A node that was restored, or has used its fallback, has none either. */
     private void checkFallback() {
+        hasSetAside |= disk.files().stream().anyMatch(file -> file.getParent().toString().endsWith(".damaged"));
         final boolean mustHaveOne = mix.variant().isSingleNode() && !isRecovered && !hasSetAside;
         if (mustHaveOne && settings.keepsFallback(true) && !snapshots.hasFallback(disk, firstIndex)) {
             if (settings.keepsFallback(!mix.variant().hasVolume() && !mayFail && !hasFailed)) {

@@ -107,7 +107,8 @@ final class SimulationTest {
     /** As above, for seeds that need their variants. */
     @Tag("full")
     @ParameterizedTest
-    @ValueSource(longs = {99, 911, 7000122, 7000165, 7100820, 7100853, 247, 101535, 101768, 101808})
+    @ValueSource(longs = {
+        99, 911, 7000122, 7000165, 7100820, 7100853, 247, 101535, 101768, 101808, 102291, 102300, 102584, 201775, 202620, 202682})
     void shouldHoldEveryInvariantWhereAVariantOnceBrokeOne(final long seed) {
         new Simulation(seed).run();
     }

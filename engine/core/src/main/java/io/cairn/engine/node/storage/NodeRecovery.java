@@ -240,7 +240,13 @@ final class NodeRecovery {
             .memory(CacheSize.memoryBytes(CacheSize.LIMITS), CacheSize.of(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
-            .releasableLogBytes(index -> LogRetention.releasableBytes(configuration, log, index, Math.max(index, snapshots.newestIndex())));
+            .releasableLogBytes(this::releasableLogBytes);
+    }
+
+    /** A volume that is short of space keeps no trailing log. */
+    private long releasableLogBytes(final long coveredIndex) {
+        return snapshots.upkeep().isShortOfSpace() ? log.sizeBytesBefore(coveredIndex) :
+            LogRetention.releasableBytes(configuration, log, coveredIndex, Math.max(coveredIndex, snapshots.newestIndex()));
     }
 
     /** Every byte on disk, not only what a start reads. A damaged log refuses to start; a damaged snapshot is set aside. */

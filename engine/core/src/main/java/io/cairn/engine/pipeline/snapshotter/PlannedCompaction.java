@@ -24,6 +24,7 @@ final class PlannedCompaction {
     private boolean wasFallbackDropped;
     private boolean hasFailed;
     private long failedNs;
+    private long failedIndex;
 
     PlannedCompaction(final SnapshotStore store, final EngineStatistics statistics) {
         this.store = store;
@@ -35,6 +36,7 @@ final class PlannedCompaction {
         if (isRunning && !isRequestRunning && !store.upkeep().isRewriting()) {
             hasFailed = store.damage().failedMergeCount() != failuresBefore;
             failedNs = nowNs;
+            failedIndex = store.newestIndex();
             final boolean isComplete = store.upkeep().isCompacted();
             completedIndex = isComplete ? index : completedIndex;
             if (isComplete || hasFailed || !isWanted || store.newestIndex() < index) {
@@ -46,7 +48,8 @@ final class PlannedCompaction {
         // The same chain needs another cycle once a fallback is kept again.
         completedIndex = now.isFallbackDropped == wasFallbackDropped ? completedIndex : 0;
         wasFallbackDropped = now.isFallbackDropped;
-        hasFailed &= nowNs - failedNs < RETRY_NS;
+        // New snapshots use up the room for the next attempt, so that does not wait for them.
+        hasFailed &= nowNs - failedNs < RETRY_NS && store.newestIndex() == failedIndex;
         now.isCompacting = isRunning || isRequestRunning;
         now.isCompactionBarred = isRequestRunning || hasFailed || !isRunning && store.newestIndex() == completedIndex;
     }

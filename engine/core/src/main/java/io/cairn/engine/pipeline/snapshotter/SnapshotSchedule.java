@@ -62,6 +62,7 @@ final class SnapshotSchedule {
     private SnapshotManifest nextFallback;
     private boolean wasCompacting;
     private boolean wasFallbackDropped;
+    private boolean wasShortOfSpace;
 
     SnapshotSchedule(
         final NodeSettings settings, final NodeStorage storage, final VolumeUpkeep volume, final PipelinePositions positions,
@@ -162,7 +163,8 @@ final class SnapshotSchedule {
         now.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, now.liveBytes - stateBytes);
         // These walk the chains, so they are computed only when the snapshots have changed.
         if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex ||
-            now.isCompacting != wasCompacting || now.isFallbackDropped != wasFallbackDropped) {
+            now.isCompacting != wasCompacting || now.isFallbackDropped != wasFallbackDropped || plan.isShortOfSpace != wasShortOfSpace) {
+            wasShortOfSpace = plan.isShortOfSpace;
             wasCompacting = now.isCompacting;
             wasFallbackDropped = now.isFallbackDropped;
             measuredBytes = store.allBytes();

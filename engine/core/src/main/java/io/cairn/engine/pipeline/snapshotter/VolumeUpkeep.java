@@ -78,6 +78,7 @@ final class VolumeUpkeep {
         logDirectory = NodeStorage.walDirectory(settings);
         snapshotDirectory = storage.snapshotDirectory();
         isLogApart = storage.storageIo() instanceof MappedStorageIo && areApart(logDirectory, snapshotDirectory);
+        store.upkeep().logApart(isLogApart);
         verifyNs = settings.nanoClock().nanoTime();
         releasedNs = verifyNs - FREEING_MAX_NS;
     }
@@ -113,6 +114,7 @@ final class VolumeUpkeep {
             sample(now);
         }
         now.cleaningRoomBytes = isTight(now) ? upkeep.cleaningRoomBytes() : now.liveStoredBytes;
+        now.cycleRoomBytesMin = isTight(now) ? upkeep.roomBesideFallbackBytes() : 2 * now.liveStoredBytes;
     }
 
     private boolean isWaitingForFollowers() {
