@@ -87,6 +87,16 @@ final class DivergenceTest {
     }
 
     @Test
+    void shouldTellTheOthersEvenIfTheyAgreeBeforeItReports() {
+        start(3);
+        amounts[2] = 7;
+        cluster.command(ADD);
+        cluster.driveWithout(2, 500);
+        awaitStop(2);
+        assertTrue(cluster.status(1).notice().startsWith("member 2 has diverged"), cluster.status(1).notice());
+    }
+
+    @Test
     void shouldOnlyReportWithoutAMajority() {
         start(2);
         amounts[1] = 7;

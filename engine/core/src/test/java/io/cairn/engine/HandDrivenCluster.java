@@ -240,6 +240,17 @@ final class HandDrivenCluster implements AutoCloseable {
         driveUntil("time passes", () -> timeMs >= endMs);
     }
 
+    /** Drives the other members, while this one is frozen. */
+    void driveWithout(final int id, final long durationMs) {
+        final StorageEngine frozen = members[id];
+        members[id] = null;
+        try {
+            driveFor(durationMs);
+        } finally {
+            members[id] = frozen;
+        }
+    }
+
     void driveUntil(final String what, final BooleanSupplier condition) {
         for (int i = 0; !condition.getAsBoolean(); i++) {
             assertTrue(i < CYCLES_MAX, () -> "in vain: " + what + "; " + statuses());

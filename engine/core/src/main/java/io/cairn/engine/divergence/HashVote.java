@@ -163,6 +163,16 @@ public final class HashVote {
         return dispute;
     }
 
+    /** @return whether every member has reported its hash for the mark of this one. */
+    public boolean isReportedByAll(final RangeHash mark, final Membership membership) {
+        for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
+            if (report(Long.numberOfTrailingZeros(rest), mark, membership) == null) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** @return the majority's hash for the first mark after the given entry that has one; null if none has. */
     public RangeHash majorityAfter(final long markIndex) {
         RangeHash first = null;

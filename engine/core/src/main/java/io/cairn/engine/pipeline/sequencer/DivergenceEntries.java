@@ -23,6 +23,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class DivergenceEntries {
     private static final long MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+    /** Shorter than the interval of the marks, so that a member that is down causes no backlog. */
+    private static final long REPORT_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(750);
 
     private final RaftCore core;
     private final Configurations configurations;
@@ -36,6 +38,8 @@ final class DivergenceEntries {
     private long markIndex;
     private long markNs;
     private long settledMarkIndex;
+    private long awaitedMarkIndex;
+    private long awaitedNs;
 
     DivergenceEntries(final MemberCore member, final HashVote vote, final OwnHashes own, final LogTail tail, final AgentReports reports) {
         this.vote = vote;
@@ -63,12 +67,12 @@ final class DivergenceEntries {
             markNs = nowNs - MARK_INTERVAL_NS;
             settledMarkIndex = 0;
         }
-        return appendMajority() + appendMark(nowNs);
+        return appendMajority(nowNs) + appendMark(nowNs);
     }
 
-    private int appendMajority() {
+    private int appendMajority(final long nowNs) {
         final RangeHash majority = vote.majorityAfter(Math.max(settledMarkIndex, own.settledMarkIndex()));
-        if (majority == null) {
+        if (majority == null || awaitsReports(majority, nowNs)) {
             return 0;
         }
         majority.encode(payload, 0);
@@ -78,6 +82,15 @@ final class DivergenceEntries {
             settledMarkIndex = majority.markIndex();
         }
         return appended;
+    }
+
+    /** The majority's hash stops a member that differs. Unless that has reported its own hash by then, the others never learn why. */
+    private boolean awaitsReports(final RangeHash majority, final long nowNs) {
+        if (awaitedMarkIndex != majority.markIndex()) {
+            awaitedMarkIndex = majority.markIndex();
+            awaitedNs = nowNs;
+        }
+        return nowNs - awaitedNs < REPORT_WAIT_NS && !vote.isReportedByAll(majority, configurations.current().membership());
     }
 
     private int appendMark(final long nowNs) {
