@@ -4,10 +4,12 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;
+import java.util.SplittableRandom;
 
 /**
  * The bytes of keys and values by number. A key's first eight bytes are a bijective mix of its number, so that keys 0, 1, 2, … lie in random order in
- * the key space; the rest is filler. A value starts with the number of its key, so that a reader can check what it got.
+ * the key space; the rest is filler. A value starts with the number of its key, so that a reader can check what it got. The rest of it
+ * is random, so that a store that compresses gains nothing over one that does not.
  *
  * <p>Owned by the generator's thread: the buffers are written again for every call.
  */
@@ -16,6 +18,11 @@ public final class KeyBytes {
     public static final int KEY_BYTES_MIN = 8;
     /** Shortest value: it must hold the number of its key. */
     public static final int VALUE_BYTES_MIN = 8;
+
+    /** Only so much of a value differs between keys. Stores compress page by page, so longer ones do not meet their copies. */
+    private static final int VARIED_BYTES_MAX = 4096;
+    private static final int NOISE_OFFSETS = 1 << 18;
+    private static final byte[] NOISE = noise(NOISE_OFFSETS + VARIED_BYTES_MAX, 1);
 
     private final UnsafeBuffer key;
     private final UnsafeBuffer value;
@@ -34,9 +41,14 @@ public final class KeyBytes {
             throw new IllegalArgumentException("a value takes at least " + VALUE_BYTES_MIN + " bytes, not " + valueBytes);
         }
         key = new UnsafeBuffer(new byte[keyBytes]);
-        value = new UnsafeBuffer(new byte[valueBytes]);
+        value = new UnsafeBuffer(noise(valueBytes, 2));
         fill(key);
-        fill(value);
+    }
+
+    private static byte[] noise(final int length, final long seed) {
+        final byte[] bytes = new byte[length];
+        new SplittableRandom(seed).nextBytes(bytes);
+        return bytes;
     }
 
     private static void fill(final MutableDirectBuffer buffer) {
@@ -72,6 +84,7 @@ public final class KeyBytes {
      * @return the whole buffer is the value, valid until the next call.
      */
     public UnsafeBuffer value(final int number, final long stamp) {
+        value.putBytes(0, NOISE, (int) mix(number) & NOISE_OFFSETS - 1, Math.min(value.capacity(), VARIED_BYTES_MAX));
         value.putLong(0, number, ByteOrder.LITTLE_ENDIAN);
         if (value.capacity() >= Long.BYTES * 2) {
             value.putLong(Long.BYTES, stamp, ByteOrder.LITTLE_ENDIAN);
