@@ -39,8 +39,9 @@ final class MachineWatchTest {
             .set("wal.segment.size", "64k").set("wal.record.max", "4k").set("wal.segments.ahead", "1").set("snapshot.trigger.ratio", "0"));
     }
 
-    private int put(final AsyncKeyValue client) {
-        client.put(0, bytes, 0, 8, bytes, 0, bytes.capacity());
+    /** Deletes reach the log even if the volume is full. */
+    private int delete(final AsyncKeyValue client) {
+        client.delete(0, bytes, 0, bytes.capacity());
         while (client.poll((id, answer, index, buffer, offset, length) -> status = answer, 1) == 0) {
             Thread.onSpinWait();
         }
@@ -53,13 +54,13 @@ final class MachineWatchTest {
             final MachineWatch watch = new MachineWatch(log, EngineAccess.log(engine), counts, false);
             watch.tick();
             disk.capacityBytes(0);
-            while (put(client) != ReplyStatus.NO_SPACE) {
+            while (delete(client) != ReplyStatus.NO_SPACE) {
                 watch.tick();
             }
             watch.tick();
             watch.tick();
             disk.capacityBytes(EVER);
-            while (put(client) != ReplyStatus.OK) {
+            while (delete(client) == ReplyStatus.NO_SPACE || EngineAccess.log(engine).allocator().isOutOfSpace()) {
                 watch.tick();
             }
             watch.tick();
