@@ -151,6 +151,25 @@ final class PlannerTest {
     }
 
     @Test
+    void shouldTakeNoSnapshotForAFullLogThatOnlyAnExplicitFallbackKeeps() {
+        limits = EXPLICIT_FALLBACK;
+        now.isLogFull = true;
+        now.isCompactionBarred = true;
+        assertPlan(Action.NONE, Reason.NONE);
+    }
+
+    @Test
+    void shouldGoOnWithAnInterruptedCompactionThatFitsBesideAnExplicitFallback() {
+        limits = EXPLICIT_FALLBACK;
+        now.wasteBytes = now.liveStoredBytes;
+        now.freeBytes = now.cycleRoomBytes / 2;
+        now.usedBytes = VOLUME - now.freeBytes;
+        assertEquals(0, plan().cleaningBytesMax);
+        now.cycleRoomBytesMin = now.freeBytes / 2;
+        assertPlan(Action.COMPACT, Reason.SPACE);
+    }
+
+    @Test
     void shouldReserveAWholeCycleForAnExplicitFallback() {
         final long headroomBytes = plan().headroomBytes;
         limits = NO_FALLBACK;
