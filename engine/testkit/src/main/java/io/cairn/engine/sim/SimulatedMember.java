@@ -8,6 +8,8 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.storage.ClockFile;
+import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.wal.WalException;
@@ -69,6 +71,8 @@ final class SimulatedMember {
     private long firstIndex = 1;
     /** Read errors that outlast the retries count as damage, so a snapshot of an intact disk may have been set aside. */
     private boolean hasSetAside;
+    /** Below feature level 2 a member notices lost pages only if the machine has rebooted. */
+    private boolean verifiesLog;
     private int bitsFlipped;
     private int diskCount;
 
@@ -145,6 +149,8 @@ final class SimulatedMember {
         if (engine != null) {
             wasRebuilding = false;
             firstIndex = engine.firstIndex();
+            final ClusterConfiguration configuration = EngineAccess.control(engine).status().configuration();
+            verifiesLog = configuration != null && configuration.featureLevel() >= FeatureLevel.RULES;
             hasSetAside |= EngineAccess.snapshots(engine).damage().damagedCount() > 0;
             coverage.add(Coverage.Event.RECORDS_REPAIRED, engine.repairedRecords());
             coverage.add(Coverage.Event.PAGE_EVICTED, EngineAccess.evictionCount(engine));
@@ -512,7 +518,7 @@ final class SimulatedMember {
 
     private void replaceDisk() {
         final SimulatedStorageIo before = disk;
-        if (takesPower && mix.variant().isLostPages() && !"group".equals(mix.durability())) {
+        if (takesPower && mix.variant().isLostPages() && !"group".equals(mix.durability()) && (verifiesLog || mix.variant().isSingleNode())) {
             coverage.add(Coverage.Event.PAGES_LOST_WITHOUT_A_REBOOT);
             use(before.afterLostPages(random.nextLong()));
         } else {
