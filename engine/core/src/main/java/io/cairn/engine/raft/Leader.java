@@ -377,6 +377,16 @@ final class Leader {
         return longestLog(fit);
     }
 
+    /** @return as {@link #fitSuccessor}, among the members whose volume is full. They can still serve reads and deletes. */
+    int fullSuccessor() {
+        long full = 0;
+        for (long rest = heardPeers() & fullPeers; rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            full |= peers[id].keepsUp(state.commitIndex) ? 1L << id : 0;
+        }
+        return longestLog(full);
+    }
+
     private int longestLog(final long candidates) {
         int best = RaftState.NONE;
         for (long rest = candidates & state.membership.voters(); rest != 0; rest &= rest - 1) {

@@ -61,7 +61,8 @@ final class SickMember {
         if (health == Health.GOOD || leader.isTransferring() || state.nowNs - transferAtNs < 0) {
             return false;
         }
-        final int successor = leader.fitSuccessor();
+        final int fit = leader.fitSuccessor();
+        final int successor = fit == RaftState.NONE && health != Health.DEGRADED ? leader.fullSuccessor() : fit;
         final long ownVote = health == Health.STALLED || !state.knowsItsPromises() ? 0 : 1L << state.selfId;
         if (successor == RaftState.NONE || !Quorum.isWon(state.membership, leader.heardPeers() | ownVote)) {
             return false;

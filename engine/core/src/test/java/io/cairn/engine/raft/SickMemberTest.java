@@ -54,6 +54,22 @@ final class SickMemberTest {
     }
 
     @Test
+    void shouldHandOverToAFullMemberOnlyIfItDoesNotApply() {
+        final Cluster cluster = Cluster.of(3);
+        final Member sick = cluster.elect(0);
+        for (int id = 0; id < 3; id++) {
+            cluster.member(id).health = Health.DEGRADED;
+            cluster.member(id).core.onVolume(true, Long.MAX_VALUE);
+        }
+        cluster.run(2_000);
+        assertEquals(sick, cluster.leader());
+
+        sick.health = Health.NOT_APPLYING;
+        cluster.run(2_000);
+        assertNotEquals(sick, cluster.leader());
+    }
+
+    @Test
     void shouldKnowWhenNoQuorumHasRoom() {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);

@@ -115,7 +115,9 @@ public final class MemberHealth {
         final boolean isFull = positions.volumeFull.get() != 0;
         core.onVolume(isFull, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
         // A member with a full volume stays ready, because it serves reads and deletes.
-        core.onHealth(isStalled ? Health.STALLED : isSlow || now.isDiskFault() || isFull || isSlowed ? Health.DEGRADED : Health.GOOD);
+        final boolean isDegraded = isSlow || now.isDiskFault() || isFull || isSlowed;
+        final boolean isNotApplying = now == MemberCondition.APPLYING_SLOWLY && !isSlowedForSpace(nowNs);
+        core.onHealth(isStalled ? Health.STALLED : isNotApplying ? Health.NOT_APPLYING : isDegraded ? Health.DEGRADED : Health.GOOD);
         if (now != condition) {
             condition = now;
         }
