@@ -60,7 +60,7 @@ final class VolumeFiller implements ReplyHandler {
     private final WriteBatch batch = new WriteBatch();
     private final Map<Long, Request> inFlight = new HashMap<>();
     private final Deque<Request> deletions = new ArrayDeque<>();
-    private final boolean isDeletingRanges;
+    private boolean isDeletingRanges;
     private Phase phase = Phase.FILLING;
     private SimulatedMember member;
     private StorageEngine engine;
@@ -217,6 +217,8 @@ final class VolumeFiller implements ReplyHandler {
         lastStatus = status;
         dueNs = timeline.nowNs() + BACKOFF_NS;
         if (request.isDelete()) {
+            // A cluster that loses a founder before its first leader has heard from all stays at feature level 0, without ranges in batches.
+            isDeletingRanges &= status != ReplyStatus.UNSUPPORTED;
             deletions.add(request);
         } else if (status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
             for (int i = 0; i < request.count(); i++) {
