@@ -245,6 +245,11 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
+    /** A partial transfer holds up cleaning and retention, so it is not kept for a resumption once the state has overtaken it. */
+    private long keptNs() {
+        return (offer.index <= host.stateIndex() ? 1 : KEPT_SILENCES) * settings.silenceNs();
+    }
+
     private boolean isIncrement() {
         return offer.reason == TransferMessage.INCREMENT;
     }
@@ -297,7 +302,7 @@ public final class SnapshotReceiver implements AutoCloseable {
             if (received == offer.limit && sink != null && host.mayPublish()) {
                 publish();
                 work++;
-            } else if (nowNs - heardNs > KEPT_SILENCES * settings.silenceNs()) {
+            } else if (nowNs - heardNs > keptNs()) {
                 end();
                 return 1;
             }

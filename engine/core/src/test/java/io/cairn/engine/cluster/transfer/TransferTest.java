@@ -497,6 +497,10 @@ final class TransferTest {
         assertFalse(receiver.isServed(nowNs), "nobody would ask again");
         assertTrue(receiver.isActive());
         assertEquals(received, receiver.receivedBytes(), "what is here stays");
+
+        node.index = Long.MAX_VALUE;
+        receiver.doWork(nowNs);
+        assertFalse(receiver.isActive(), "unless the state has overtaken it");
     }
 
     private int typeOfLast() {
