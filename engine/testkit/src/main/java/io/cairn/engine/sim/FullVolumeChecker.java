@@ -1,5 +1,6 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 
 import java.util.List;
@@ -63,22 +64,22 @@ final class FullVolumeChecker {
     }
 
     /**
-     * After healing, an operator adds space where no way out is promised: the members of a cluster may not give up their fallbacks, or a member has
-     * fallen so far behind that it needs room for a snapshot from the leader.
+     * After healing, an operator adds space where no way out is promised: the members of a cluster, or a node whose compactions may have failed,
+     * may not give up their fallbacks; or a member has fallen so far behind that it needs room for a snapshot from the leader.
      */
     void addSpaceIfDue() {
         if (timeline.nowNs() < operatorAtNs) {
             return;
         }
         operatorAtNs = timeline.nowNs() + OPERATOR_NS;
-        final boolean isHeldByFallback =
-            members.size() > 1 && filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
+        final boolean isHeldByFallback = (members.size() > 1 || members.get(0).hasMetDiskErrors()) &&
+            filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
         final long firstIndex = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().firstIndex()).max().orElse(0);
         final long[] applied = members.stream().mapToLong(member -> member.isUp() ? member.engine().appliedIndex() : Long.MAX_VALUE).toArray();
         for (int id = 0; id < seenApplied.length; id++) {
             final StorageEngine engine = members.get(id).engine();
-            final boolean isBehind = engine != null && !engine.isLeader() &&
-                applied[id] == seenApplied[id] && applied[id] > 0 && applied[id] < firstIndex - 1;
+            final boolean isBehind = engine != null && !engine.isLeader() && applied[id] > 0 && applied[id] < firstIndex - 1 &&
+                (applied[id] == seenApplied[id] || EngineAccess.log(engine).allocator().isOutOfSpace() && engine.appendedIndex() < firstIndex - 1);
             if (isHeldByFallback || isBehind) {
                 members.get(id).enlargeVolume();
             }

@@ -440,7 +440,7 @@ final class SimulatedMember {
 
     /** @return whether its disk is damaged, or may have refused a write at any time. */
     boolean hasDiskFaults() {
-        return isDamaged || mayFail || hasFailed || errors.hasHitDisk();
+        return isDamaged || hasMetDiskErrors();
     }
 
     private boolean isExpected(final Throwable failure) {
@@ -597,6 +597,11 @@ final class SimulatedMember {
     /** @param value whether writes have filled the volumes of the cluster, and deletes have not yet emptied them. */
     void onVolumeFull(final boolean value) {
         isVolumeFull = value;
+    }
+
+    /** @return whether operations of its disk were made to fail at some time. */
+    boolean hasMetDiskErrors() {
+        return mayFail || hasFailed || errors.hasHitDisk();
     }
 
     /** @return whether a fault has taken the room on its disk. */
