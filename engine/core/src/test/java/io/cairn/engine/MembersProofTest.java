@@ -1,6 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.raft.Membership;
@@ -110,16 +111,16 @@ final class MembersProofTest {
         members.launch(away);
         Members.await(() -> members.counter(away, EngineCounter.SNAPSHOTS_INSTALLED) > 0);
         members.awaitEqualStates();
-        // A leader that stops before the others know it leaves two who miss a majority: one disk of three is lost, and one member is down.
+        // Until the promotion is complete the old configuration counts too, and its two voters have no majority without the leader.
         Members.await(() -> IntStream.range(0, MEMBERS).allMatch(id -> {
             final Membership membership = members.status(id).configuration().membership();
-            return membership.isVoter(away) && membership.incarnation(away) == members.status(away).incarnation();
+            return !membership.isJoint() && membership.isVoter(away) && membership.incarnation(away) == members.status(away).incarnation();
         }));
         final int last = members.leader();
         members.stop(last);
         try {
             put("behind-", 10);
-        } catch (final EngineException ex) {
+        } catch (final EngineException | KeyValueException ex) {
             throw new AssertionError(IntStream.range(0, MEMBERS).filter(id -> id != last)
                 .mapToObj(id -> members.status(id).toString()).collect(Collectors.joining("\n")), ex);
         }
@@ -165,7 +166,7 @@ final class MembersProofTest {
                         store.put(key(acknowledged), key(acknowledged));
                         acknowledged++;
                     }
-                } catch (final EngineException ex) {
+                } catch (final EngineException | KeyValueException ex) {
                     // A leader went away in the middle; the same key is written again.
                     surprise = ex;
                 }

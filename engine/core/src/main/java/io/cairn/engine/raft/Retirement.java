@@ -5,12 +5,16 @@ package io.cairn.engine.raft;
  * others from electing a leader that does. So it no longer campaigns, and as leader it transfers leadership, or steps down if that fails. It still
  * votes and stores entries. The only voter leads on.
  *
+ * <p>A leader first finishes a joint configuration, for one minimum election timeout at most. The old voters may have no majority without it, so a
+ * successor could not finish the change.
+ *
  * <p>Safety does not depend on this: a member may step down, or not campaign, at any time.
  */
 final class Retirement {
     private final RaftState state;
     private final Leader leader;
     private final Roles roles;
+    private long beginNs;
     private boolean hasTriedTransfer;
 
     Retirement(final RaftState state, final Leader leader, final Roles roles) {
@@ -21,6 +25,7 @@ final class Retirement {
 
     void begin() {
         state.isShuttingDown = true;
+        beginNs = state.nowNs;
     }
 
     boolean isComplete() {
@@ -29,7 +34,7 @@ final class Retirement {
 
     /** After {@link Leader#onTime}, which ends a transfer that has timed out. */
     void onTime() {
-        if (!state.isRetiring() || leader.isTransferring()) {
+        if (!state.isRetiring() || leader.isTransferring() || isFinishingChange()) {
             return;
         }
         final int successor = hasTriedTransfer ? RaftState.NONE : leader.successor();
@@ -38,5 +43,9 @@ final class Retirement {
             roles.stepDown();
             leader.nameSuccessor();
         }
+    }
+
+    private boolean isFinishingChange() {
+        return !hasTriedTransfer && state.membership.isJoint() && state.nowNs - beginNs < state.settings.electionTimeoutMinNs();
     }
 }

@@ -39,6 +39,51 @@ final class RetirementTest {
     }
 
     @Test
+    void shouldFinishAJointChangeThatTheOthersCouldNotFinishWithoutIt() {
+        final Cluster cluster = promotingAThirdVoter();
+        final Member old = cluster.member(0);
+        // It is gone before a successor's entries reach it.
+        cluster.lost = packet -> packet.message().type == Message.APPEND && packet.message().to == 0;
+        old.core.retire();
+        for (int ms = 0; !old.core.isRetired(); ms++) {
+            assertTrue(ms < 400);
+            // The joint entry commits only later, as it does if the new voter's disk is slow.
+            cluster.member(1).forcesAtOnce = ms >= 20;
+            cluster.run(1);
+        }
+        old.crash(99);
+        cluster.member(1).forcesAtOnce = true;
+        cluster.run(1_000);
+        assertEquals(Membership.of(0, 1, 2), cluster.member(1).core.membership());
+        assertTrue(cluster.leader().core.servesReads());
+    }
+
+    @Test
+    void shouldRetireInTimeIfAJointChangeCannotCommit() {
+        final Cluster cluster = promotingAThirdVoter();
+        cluster.member(0).core.retire();
+        cluster.run(350);
+        assertTrue(cluster.member(0).core.isRetired());
+    }
+
+    /** Member 0 leads. All have the joint entry, but member 1 has not fsynced it. */
+    private static Cluster promotingAThirdVoter() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        cluster.exchange();
+        leader.core.proposeChange(0b011, 0b100);
+        cluster.run(50);
+        cluster.member(1).forcesAtOnce = false;
+        leader.core.proposeChange(0b111, 0);
+        for (int ms = 0; !leader.core.membership().isJoint(); ms++) {
+            assertTrue(ms < 100);
+            cluster.member(1).force();
+            cluster.run(1);
+        }
+        return cluster;
+    }
+
+    @Test
     void shouldNeitherCampaignNorAcceptATransfer() {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
