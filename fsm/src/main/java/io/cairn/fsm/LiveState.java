@@ -57,11 +57,6 @@ public final class LiveState {
         versions.publish(index << versionShift);
     }
 
-    /** After a change that no reader can see, but whose page stamps would make them wait for the next entry. Only with a write buffer. */
-    void publishBetweenEntries() {
-        versions.publish(versions.published() + 1);
-    }
-
     private void publishTables() {
         final Int2ObjectHashMap<OptimisticTree> trees = new Int2ObjectHashMap<>();
         tables.forEach((tableId, name, size) -> {

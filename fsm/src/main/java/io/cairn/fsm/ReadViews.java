@@ -20,8 +20,6 @@ public final class ReadViews {
     private volatile int expectedReaders;
     private volatile LiveState live;
     private WriteBuffer buffer;
-    /** Null unless it defers replies. */
-    private SessionTable sessions;
 
     /**
      * Over the tables of a state.
@@ -41,7 +39,6 @@ public final class ReadViews {
      */
     public FrozenRoot freeze(final long index, final long timestampMs) {
         flush();
-        flushReplies();
         final long epoch = tables.arena().epoch();
         previousMoment = moment;
         moment = new Moment(epoch, index, timestampMs);
@@ -106,23 +103,22 @@ public final class ReadViews {
     }
 
     /**
-     * Lets a session table keep a run of replies out of its tree until the next {@link #freeze} or {@link #flushReplies()}. Does nothing unless
-     * puts are buffered. Applier, once, between two entries.
+     * Does nothing.
      *
-     * @param table over these tables.
+     * @param table ignored.
+     * @deprecated every reply is written at once.
      */
+    @Deprecated
     public void deferReplies(final SessionTable table) {
-        if (buffer != null) {
-            table.deferReplies();
-            sessions = table;
-        }
     }
 
-    /** Writes deferred replies now, so that the next freeze does not have to. Applier, between two entries. */
+    /**
+     * Does nothing.
+     *
+     * @deprecated every reply is written at once.
+     */
+    @Deprecated
     public void flushReplies() {
-        if (sessions != null && sessions.flushReplies()) {
-            live.publishBetweenEntries();
-        }
     }
 
     /** @return true if puts are buffered. Applier. */

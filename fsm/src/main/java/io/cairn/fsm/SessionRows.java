@@ -50,12 +50,6 @@ final class SessionRows {
     private final UnsafeBuffer endKey = new UnsafeBuffer(new byte[SESSION_KEY]);
     /** Holds one row; grows to the longest reply seen, which the reply's own buffer bounds. */
     private final UnsafeBuffer row = new UnsafeBuffer(new byte[SCRATCH_BYTES_MIN]);
-    private final DeferredReplies.RowWriter bodilessWriter = (session, serial, index, timestampMs, acknowledged, status) -> {
-        putReplyHeader(serial, index, timestampMs, acknowledged, status);
-        putReplyRow(session, serial, REPLY_HEADER);
-    };
-    /** Null unless replies may be deferred. */
-    private DeferredReplies deferred;
 
     SessionRows(final Tables tables) {
         final BTree existing = tables.table(SessionTable.TABLE_NAME);
@@ -161,7 +155,6 @@ final class SessionRows {
 
     /** Removes everything of a session but its deadline. */
     void removeSession(final long id) {
-        flushReplies();
         final int length = readSession(id);
         rows.remove(key, 0, SESSION_KEY);
         if (length > SESSION_NAME_OFFSET) {
@@ -176,54 +169,22 @@ final class SessionRows {
         rows.removeRange(key, 0, SESSION_KEY, endKey, 0, SESSION_KEY, Long.MAX_VALUE);
     }
 
-    void deferReplies() {
-        deferred = new DeferredReplies();
-    }
-
-    /** @return true if a row was written. */
-    boolean flushReplies() {
-        final boolean hasAny = deferred != null && !deferred.isEmpty();
-        if (hasAny) {
-            deferred.flush(bodilessWriter);
-        }
-        return hasAny;
-    }
-
     void putReply(final Session session, final long serial, final long index, final long timestampMs, final Reply reply) {
-        // The first lap adds rows, which must count towards the size of the state at once.
-        final boolean isDeferred = deferred != null && reply.length() == 0 && serial > session.slotCount();
-        if (!isDeferred || !deferred.continues(session)) {
-            flushReplies();
-        }
-        if (isDeferred) {
-            deferred.add(session, serial, index, timestampMs, reply.status());
-            return;
-        }
-
         final int length = REPLY_HEADER + reply.length();
         if (length > row.capacity()) {
             row.wrap(new byte[Integer.highestOneBit(length) << 1]);
         }
-        putReplyHeader(serial, index, timestampMs, session.acknowledged(), reply.status());
-        row.putBytes(REPLY_HEADER, reply.buffer(), reply.offset(), reply.length());
-        putReplyRow(session, serial, length);
-    }
-
-    private void putReplyHeader(final long serial, final long index, final long timestampMs, final long acknowledged, final int status) {
         row.putLong(0, serial, LITTLE_ENDIAN);
         row.putLong(Long.BYTES, index, LITTLE_ENDIAN);
         row.putLong(2 * Long.BYTES, timestampMs, LITTLE_ENDIAN);
-        row.putLong(3 * Long.BYTES, acknowledged, LITTLE_ENDIAN);
-        row.putInt(4 * Long.BYTES, status, LITTLE_ENDIAN);
-    }
-
-    private void putReplyRow(final Session session, final long serial, final int length) {
+        row.putLong(3 * Long.BYTES, session.acknowledged(), LITTLE_ENDIAN);
+        row.putInt(4 * Long.BYTES, reply.status(), LITTLE_ENDIAN);
+        row.putBytes(REPLY_HEADER, reply.buffer(), reply.offset(), reply.length());
         wrapReply(session.id(), session.slot(serial));
         rows.put(key, 0, REPLY_KEY, row, 0, length);
     }
 
     void removeReply(final Session session, final long serial) {
-        flushReplies();
         wrapReply(session.id(), session.slot(serial));
         rows.remove(key, 0, REPLY_KEY);
     }
@@ -234,7 +195,6 @@ final class SessionRows {
      * @return index of the entry that it answered, or {@link SessionTable#UNKNOWN} when it is no longer kept.
      */
     long readReply(final Session session, final long serial, final Reply reply) {
-        flushReplies();
         wrapReply(session.id(), session.slot(serial));
         if (!rows.find(key, 0, REPLY_KEY, view) || view.head().getLong(0, LITTLE_ENDIAN) != serial) {
             return SessionTable.UNKNOWN;

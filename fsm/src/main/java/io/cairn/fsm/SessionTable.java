@@ -326,16 +326,6 @@ public final class SessionTable {
         nextDeadlineMs = rows.firstDeadline() ? rows.deadlineMs() : Long.MAX_VALUE;
     }
 
-    /** From now on the table may be frozen only after {@link #flushReplies()}. */
-    void deferReplies() {
-        rows.deferReplies();
-    }
-
-    /** @return true if the table has changed. */
-    boolean flushReplies() {
-        return rows.flushReplies();
-    }
-
     private Session find(final long sessionId) {
         final long key = ids.keyOf(sessionId);
         if (recent != null && recent.id() == key) {

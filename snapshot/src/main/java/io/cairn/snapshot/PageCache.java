@@ -95,12 +95,13 @@ public final class PageCache {
     }
 
     /**
-     * Has {@link SnapshotStore#doWork} fault in memory for new pages ahead of the writer, within the bound.
+     * Does nothing.
      *
-     * @param bytes to keep ready; counts until it is set again.
+     * @param bytes ignored.
+     * @deprecated the cache takes memory when it needs it.
      */
+    @Deprecated
     public void keepSpare(final long bytes) {
-        pool.keepSpare(bytes);
     }
 
     /** @return the memory that the cache has taken from the system. */

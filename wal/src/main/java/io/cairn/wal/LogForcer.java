@@ -3,7 +3,6 @@ package io.cairn.wal;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 import io.cairn.wal.io.Advice;
-import io.cairn.wal.io.PolledWriteBack;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -33,8 +32,6 @@ final class LogForcer {
     private final ForceMethod method;
     /** Null where marks are stored through the mapping. */
     private final ByteBuffer markSector;
-    /** Null unless the write of a group is polled. */
-    private final PolledWriteBack writeBack;
     private final LogMetadata metadata;
     private final LogPositions positions;
     private final Span span = new Span(Operation.FSYNC);
@@ -59,7 +56,6 @@ final class LogForcer {
         storageIo = context.storageIo();
         dir = context.dir();
         method = context.forceMethod();
-        writeBack = context.isPollingWrites() && method == ForceMethod.PWRITE_FDATASYNC ? new PolledWriteBack() : null;
         markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
     }
 
@@ -143,9 +139,7 @@ final class LogForcer {
                     final int from = offset;
                     advanceTo(target);
                     letGo(from, offset);
-                    if (!mark(segment) && writeBack != null) {
-                        writeBack.tryWrite(segment.file(), from, offset + EndMark.LENGTH - from);
-                    }
+                    mark(segment);
                     forceRecords(segment, offset);
                 }
                 positions.durable(LogPositions.position(generation, index));
@@ -210,8 +204,7 @@ final class LogForcer {
         offset = at;
     }
 
-    /** @return true if the page of the marks was written to. */
-    private boolean mark(final Segment marked) {
+    private void mark(final Segment marked) {
         if (!usesEndMarks || !marked.allowsEndMarks()) {
             putMark(marked, false);
         } else if (announced != marked) {
@@ -219,10 +212,7 @@ final class LogForcer {
             putMark(marked, true);
             putMark(marked, true);
             announced = marked;
-        } else {
-            return false;
         }
-        return true;
     }
 
     /**

@@ -384,20 +384,22 @@ public final class WalContext {
     }
 
     /**
-     * Whether the thread that fsyncs spins while a short group is written to a fast device.
-     *
-     * @return the setting.
+     * @return what {@link #pollingWrites} has set.
+     * @deprecated the setting has no effect.
      */
+    @Deprecated
     public boolean isPollingWrites() {
         return pollingWrites;
     }
 
     /**
-     * Trades processor time for a shorter fsync. Off by default. Has an effect on the log of a single node with {@link ForceMethod#PWRITE_FDATASYNC}.
+     * Has no effect.
      *
      * @param value of the setting.
      * @return this.
+     * @deprecated the log no longer polls its writes.
      */
+    @Deprecated
     public WalContext pollingWrites(final boolean value) {
         checkOpen();
         pollingWrites = value;

@@ -1,6 +1,5 @@
 package io.cairn.engine;
 
-import com.sun.management.ThreadMXBean;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
@@ -13,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,22 +93,6 @@ final class DirectCommandTest {
             }
             default -> store.put(key, value) > 0;
         };
-    }
-
-    @Test
-    void shouldAllocateNothingForAPutThatDoesNotWait() {
-        final ThreadMXBean threads = (ThreadMXBean)ManagementFactory.getThreadMXBean();
-        try (StorageEngine engine = StorageEngine.launch(context("callers")); KeyValueStore store = engine.keyValueStore()) {
-            long leastBytes = Long.MAX_VALUE;
-            for (int round = 0; round < 1_000 && leastBytes > 0; round++) {
-                final long before = threads.getCurrentThreadAllocatedBytes();
-                for (int i = 0; i < 32; i++) {
-                    store.put(COUNTER, COUNTER);
-                }
-                leastBytes = Math.min(leastBytes, threads.getCurrentThreadAllocatedBytes() - before);
-            }
-            assertEquals(0, leastBytes);
-        }
     }
 
     @Test

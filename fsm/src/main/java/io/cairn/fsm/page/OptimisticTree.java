@@ -109,21 +109,13 @@ public final class OptimisticTree {
     }
 
     private long find(final long version, final byte[] key, final boolean isCachedOnly) {
-        final FrameHints hints = arena.frameHints();
-        int cell = 0;
-        int width = hints == null ? 0 : hints.width();
-        boolean isHinted = false;
         int pageId = root(version);
         int parentLevel = 0;
         while (pageId >= 0) {
             if (isCachedOnly && arena.addressIfCached(pageId) == 0) {
                 return CONFLICT;
             }
-            if (parentLevel == 2 && hints != null) {
-                BoundedSearch.keep(hints.prefetchChildren(cell));
-                isHinted = true;
-            }
-            final long page = isHinted && parentLevel == 1 ? hints.address(arena, pageId, cell) : arena.address(pageId);
+            final long page = arena.address(pageId);
             // The levels above these two stay in the cache.
             if (parentLevel == 1) {
                 BoundedSearch.keep(SlottedPage.prefetch(page, pageSize));
@@ -139,10 +131,7 @@ public final class OptimisticTree {
             if (isLeaf) {
                 return !isUnchanged(pageId, version) ? CONFLICT : index < 0 ? ABSENT : entry(pageId, index);
             }
-            final int child = index >= 0 ? index : ~index - 1;
-            width = parentLevel == 1 ? 1 : width / Math.max(child + 1, SlottedPage.count(page));
-            cell += child * width;
-            pageId = child(version, pageId, child);
+            pageId = child(version, pageId, index >= 0 ? index : ~index - 1);
         }
         return pageId;
     }

@@ -52,8 +52,6 @@ public final class PageArena implements AutoCloseable {
     private final IntConsumer dropper = this::drop;
     /** Null unless other threads read live pages. */
     private PageVersions versions;
-    /** Null where they would not pay. Readers may see an older one. */
-    private FrameHints frameHints;
     private long epoch = 1;
     private int backedPages;
     private int pagesCeiling;
@@ -311,7 +309,6 @@ public final class PageArena implements AutoCloseable {
         }
         reclaimer.publish(root, dropped);
         epoch++;
-        fitFrameHints();
         return root;
     }
 
@@ -326,7 +323,6 @@ public final class PageArena implements AutoCloseable {
     void track(final PageVersions pageVersions) {
         PageStateException.check(versions == null, "the arena has PageVersions already");
         versions = pageVersions;
-        fitFrameHints();
     }
 
     PageVersions versions() {
@@ -342,18 +338,6 @@ public final class PageArena implements AutoCloseable {
 
     LeafHints hints() {
         return hints;
-    }
-
-    FrameHints frameHints() {
-        return frameHints;
-    }
-
-    private void fitFrameHints() {
-        if (versions == null || memory.anyFrame() == 0 || livePages < FrameHints.PAGES_MIN || livePages > memory.residentPagesMax()) {
-            frameHints = null;
-        } else if (frameHints == null || !frameHints.suits(livePages)) {
-            frameHints = new FrameHints(memory.anyFrame(), livePages);
-        }
     }
 
     PageEditor editor() {

@@ -15,7 +15,11 @@ public interface PageMemory extends AutoCloseable {
         return false;
     }
 
-    /** @return where {@link #address} looks pages up in a table, the address of a frame that stays readable, like all others; else 0. */
+    /**
+     * @return 0.
+     * @deprecated the arena no longer calls this.
+     */
+    @Deprecated
     default long anyFrame() {
         return 0;
     }

@@ -141,11 +141,6 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     @Override
-    public long anyFrame() {
-        return zeroFrame;
-    }
-
-    @Override
     public boolean isDamaged() {
         return locations.isDamaged();
     }

@@ -28,8 +28,6 @@ final class CLibrary {
     /** Null in a C library that is too old. */
     private final Function preadv2 = Library.getDefault().getSymbolAddress("preadv2") == 0 ? null :
         function("preadv2", Type.SINT64, Type.SINT, Type.POINTER, Type.SINT, Type.SINT64, Type.SINT);
-    private final Function syncFileRange = function("sync_file_range", Type.SINT, Type.SINT, Type.SINT64, Type.SINT64, Type.UINT);
-    private final Function syscall = function("syscall", Type.SINT64, Type.SINT64, Type.SINT64, Type.SINT64, Type.SINT64, Type.SINT64);
     private final Function strerror = function("strerror", Type.POINTER, Type.SINT);
 
     /** @throws LinkageError where native code cannot be loaded, or a function is missing. */
@@ -88,15 +86,6 @@ final class CLibrary {
 
     long preadv2(final int fd, final long vectors, final int count, final long position, final int flags) {
         return invoker.invokeN5(preadv2.context, preadv2.address, fd, vectors, count, position, flags);
-    }
-
-    int syncFileRange(final int fd, final long position, final long lengthBytes, final int flags) {
-        return (int)invoker.invokeN4(syncFileRange.context, syncFileRange.address, fd, position, lengthBytes, flags);
-    }
-
-    /** Only for architectures that pass variadic integers like others. */
-    long syscall(final int number, final long first, final long second, final long third, final long fourth) {
-        return invoker.invokeN5(syscall.context, syscall.address, number, first, second, third, fourth);
     }
 
     String strerror(final int error) {

@@ -19,8 +19,6 @@ public final class PosixMemory {
     private static final int O_RDWR = 2;
     private static final int O_CLOEXEC = 0x80000;
     private static final int RWF_NOWAIT = 8;
-    private static final int SYNC_FILE_RANGE_WRITE = 2;
-    private static final int SYS_CACHESTAT = 451;
     private static final int PROT_READ = 1;
     private static final int PROT_READ_WRITE = 3;
     private static final int MAP_FIXED_NORESERVE = 0x4010;
@@ -121,16 +119,6 @@ public final class PosixMemory {
     /** Reads what is in the system's cache into one {@code struct iovec}, and starts to fetch the rest. @return bytes read, or -1. */
     static long readNoWait(final int fd, final long vector, final long position) {
         return POSIX.preadv2(fd, vector, 1, position, RWF_NOWAIT);
-    }
-
-    /** Starts to write the dirty pages of a range. An error of the device is left for the next fsync to report. */
-    static boolean startWriteBack(final int fd, final long position, final long length) {
-        return POSIX.syncFileRange(fd, position, length, SYNC_FILE_RANGE_WRITE) == 0;
-    }
-
-    /** Fills a {@code struct cachestat} for a {@code struct cachestat_range}; since Linux 6.5. */
-    static boolean cacheStatistics(final int fd, final long range, final long statistics) {
-        return POSIX.syscall(SYS_CACHESTAT, fd, range, statistics, 0) == 0;
     }
 
     static void close(final int fd) {

@@ -31,8 +31,6 @@ import java.util.concurrent.locks.LockSupport;
  * Whatever allocates here fails only the call that it is for, so a full heap loses no call and stops no engine thread.
  */
 final class CallWindow implements ReplyHandler {
-    static final long NOT_SENT = -1;
-    static final long SENT = 0;
 
     private static final int POLL_LIMIT = 256;
     private static final byte[] EMPTY = new byte[0];
@@ -60,13 +58,9 @@ final class CallWindow implements ReplyHandler {
     private SessionState sessionState = SessionState.NONE;
     private int sessionFailure;
     private int commandsInFlight;
-    private int asyncCommandsInFlight;
     private int notExecutedCount;
     private boolean isRecovering;
-    private boolean isDirect;
     private Call<?> toWake;
-    /** Allocated ahead, so that a full heap cannot leave a put in flight without a call. */
-    private PutRequest sparePut;
 
     CallWindow(final EmbeddedClient client, final long sessionTimeoutNs) {
         this.client = client;
@@ -117,7 +111,6 @@ final class CallWindow implements ReplyHandler {
 
     /** As {@link #offer}, on the thread of a blocking command's caller, who runs the engine for it at once if nothing else is in flight. */
     boolean offerDirectly(final Call<?> call) {
-        isDirect = true;
         client.direct(true);
         try {
             final boolean isTaken = offer(call);
@@ -126,59 +119,7 @@ final class CallWindow implements ReplyHandler {
             return isTaken;
         } finally {
             client.direct(false);
-            isDirect = false;
         }
-    }
-
-    /**
-     * As {@link #offerDirectly}, for a put that has no call yet.
-     *
-     * @return the index of its entry if it has succeeded; {@link #SENT} if {@link #takeSentPut} gives its call; else {@link #NOT_SENT}.
-     */
-    long putDirectly(final int tableId, final byte[] key, final byte[] value) {
-        if (hasRetries() || client.inFlight() > 0 || sessionState != SessionState.OPEN) {
-            return NOT_SENT;
-        }
-        final long correlationId = sendPut(tableId, key, value);
-        if (correlationId < 0) {
-            return NOT_SENT;
-        }
-        final long index = client.takeDirectSuccess();
-        if (index > 0) {
-            return index;
-        }
-        onSent(sparePut.toCall(tableId, key, value), correlationId);
-        client.readDirectReply(this);
-        return SENT;
-    }
-
-    private long sendPut(final int tableId, final byte[] key, final byte[] value) {
-        isDirect = true;
-        client.direct(true);
-        client.awaited(true);
-        try {
-            if (sparePut == null) {
-                sparePut = new PutRequest();
-            }
-            return PutRequest.send(this, tableId, key, value);
-        } catch (final RuntimeException | VirtualMachineError notSent) {
-            // It is tried again as a call, which reports the cause.
-            return NOT_SENT;
-        } finally {
-            client.direct(false);
-            isDirect = false;
-        }
-    }
-
-    Call<Long> takeSentPut() {
-        final Call<Long> call = sparePut.call();
-        sparePut = null;
-        return call;
-    }
-
-    /** Any thread, and approximate there: whether commands are in flight, all of them blocking ones. */
-    boolean hasOnlyBlockingCommands() {
-        return (isDirect || commandsInFlight > 0) && asyncCommandsInFlight == 0;
     }
 
     boolean hasRetries() {
@@ -229,7 +170,6 @@ final class CallWindow implements ReplyHandler {
     private void onSent(final Call<?> call, final long correlationId) {
         inFlight[EmbeddedClient.slotOf(correlationId)] = call;
         commandsInFlight += call.kind == Call.Kind.COMMAND ? 1 : 0;
-        asyncCommandsInFlight += call.kind == Call.Kind.COMMAND && !call.isBlocking() ? 1 : 0;
         if (call.kind == Call.Kind.CLOSE_SESSION) {
             sessionState = SessionState.NONE;
         }
@@ -340,7 +280,6 @@ final class CallWindow implements ReplyHandler {
 
     private void onCommandReply(final Call<?> call, final int status, final long index) {
         commandsInFlight--;
-        asyncCommandsInFlight -= call.isBlocking() ? 0 : 1;
         // Refused before it was logged: its sequence number is free again, and later commands will be refused as a gap.
         isRecovering |= index < 0 && commandsInFlight > 0;
         // After an unknown outcome the next sequence number is unknown too. A gap before a lone command means that the server lost commands.

@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
@@ -417,13 +418,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     /** @param value true if the next command may be run as a {@link DirectCommand}. {@link #readDirectReply} must follow it. */
     void direct(final boolean value) {
         isDirect = value;
-    }
-
-    /** Takes the reply of the direct command if it is OK. @return its index then, else 0. */
-    long takeDirectSuccess() {
-        final DirectCommand direct = channel.direct();
-        final boolean isSuccess = direct.status() == ApplyStatus.OK && direct.takeReply();
-        return isSuccess && settle(direct.correlationId(), ApplyStatus.OK, direct.replyIndex()) ? direct.replyIndex() : 0;
     }
 
     void readDirectReply(final ReplyHandler replyHandler) {

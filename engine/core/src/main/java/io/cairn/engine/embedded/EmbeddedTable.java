@@ -3,6 +3,8 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TimeToLive;
 import io.cairn.fsm.ApplyStatus;
@@ -92,16 +94,6 @@ final class EmbeddedTable implements KeyValueTable {
     @Override
     public int id() {
         return id;
-    }
-
-    @Override
-    public long put(final byte[] key, final byte[] value) {
-        if (!calls.allowsDirectPut()) {
-            return KeyValueTable.super.put(key, value);
-        }
-        requireKeyAndValue(key, value);
-        awaited.preload(key, value);
-        return calls.putDirectly(id, key, value);
     }
 
     @Override

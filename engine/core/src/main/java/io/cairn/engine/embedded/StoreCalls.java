@@ -12,7 +12,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
 
 /**
  * The calls of one store: chooses their connection, and turns them into futures. Any thread.
@@ -31,7 +30,6 @@ final class StoreCalls {
     private final StoreConnection commands;
     private final LocalReads localReads;
     private final boolean isInvoker;
-    private final ToLongFunction<Call<Long>> putAwaiter;
     private final AtomicInteger asyncCommands = new AtomicInteger();
     private final AtomicInteger incompleteFutures = new AtomicInteger();
     private final AtomicInteger openCalls = new AtomicInteger();
@@ -43,7 +41,6 @@ final class StoreCalls {
         this.commands = commands;
         this.localReads = localReads;
         this.isInvoker = isInvoker;
-        putAwaiter = call -> await(outcome(commands, call));
     }
 
     /** @return a pinned state that includes at least the given entry. */
@@ -63,28 +60,6 @@ final class StoreCalls {
     <T> CompletableFuture<T> query(final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
         return asyncCommands.get() == 0 ? submit(group.queries(), Call.Kind.UNORDERED_QUERY, isBlocking, request, decoder) :
             submit(commands, Call.Kind.QUERY, isBlocking, request, decoder);
-    }
-
-    /** Whether this thread may call {@link #putDirectly} now. */
-    boolean allowsDirectPut() {
-        return usesSession.get() && commands.allowsDirect();
-    }
-
-    /** A blocking put, which allocates nothing unless it has to wait or fails. @return the index of its entry. */
-    long putDirectly(final int tableId, final byte[] key, final byte[] value) {
-        openCalls.getAndIncrement();
-        try {
-            if (isClosed.get()) {
-                throw new KeyValueException(ReplyStatus.CLOSED);
-            }
-            return commands.putDirectly(tableId, key, value, putAwaiter);
-        } finally {
-            openCalls.getAndDecrement();
-        }
-    }
-
-    private static <T> CompletableFuture<T> outcome(final StoreConnection connection, final Call<T> call) {
-        return connection.awaitDone(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
     }
 
     long sync() {
@@ -122,7 +97,7 @@ final class StoreCalls {
         }
         try {
             connection.submit(call);
-            return outcome(connection, call);
+            return connection.awaitDone(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
         } finally {
             if (!call.isDone) {
                 call.abandon();

@@ -10,7 +10,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.ToLongFunction;
 
 /**
  * Lets any number of threads share one {@link CallWindow}, by flat combining (Hendler, Incze, Shavit and Tzafrir, SPAA 2010).
@@ -35,8 +34,6 @@ final class StoreConnection {
     private final Outlined<Call<?>> idling = this::idle;
     private final EmbeddedClient client;
     private final CallWindow window;
-    /** Null unless callers run the engine and get their replies at once. */
-    private final WriterTurns turns;
     /** Null unless callers run the fsync. */
     private final BlockedCallers blocked;
     private final CallbackExecutor callbacks;
@@ -80,7 +77,6 @@ final class StoreConnection {
         this.areRepliesSlow = areRepliesSlow;
         this.isRemote = isRemote;
         window = new CallWindow(client, sessionTimeoutNs);
-        turns = client.runsEngine() && !areRepliesSlow ? new WriterTurns(window::hasOnlyBlockingCommands) : null;
         blocked = client.channel().blockedCallers();
         client.skipStackCheck();
         if (!isInvoker) {
@@ -95,7 +91,7 @@ final class StoreConnection {
 
     /** Whether this thread may run a blocking command directly. If so, it need not {@link #requireStack}. */
     boolean allowsDirect() {
-        return turns != null && client.channel().direct() != null && StackGuard.isEnoughForDirect(submittedCount++);
+        return !areRepliesSlow && client.runsEngine() && client.channel().direct() != null && StackGuard.isEnoughForDirect(submittedCount++);
     }
 
     /** The call is sent, queued or failed afterwards, even if the heap is full. */
@@ -104,9 +100,6 @@ final class StoreConnection {
     }
 
     private long admit(final Call<?> call) {
-        if (turns != null && call.isBlocking() && call.kind == Call.Kind.COMMAND) {
-            turns.await();
-        }
         if (round.compareAndSet(IDLE, RUNNING)) {
             Outlined.call(rounds, call, 0);
         } else {
@@ -122,42 +115,6 @@ final class StoreConnection {
             queued.add(call);
         } catch (final OutOfMemoryError ex) {
             call.fail(ex);
-        }
-    }
-
-    /**
-     * Only after {@link #allowsDirect}. A put that finds the window idle and succeeds in its own duty cycle never becomes a call.
-     *
-     * @param awaiter gives the result of one that does.
-     * @return the index of the put's entry.
-     */
-    long putDirectly(final int tableId, final byte[] key, final byte[] value, final ToLongFunction<Call<Long>> awaiter) {
-        turns.await();
-        Call<Long> call = null;
-        if (round.compareAndSet(IDLE, RUNNING)) {
-            try {
-                final long index = queued.isEmpty() ? window.putDirectly(tableId, key, value) : CallWindow.NOT_SENT;
-                if (index > 0) {
-                    return index;
-                }
-                call = index == CallWindow.SENT ? window.takeSentPut() : null;
-            } finally {
-                if (round.getAndSet(IDLE) == RUN_AGAIN) {
-                    combine();
-                }
-            }
-        }
-        if (call == null) {
-            call = new PutRequest().toCall(tableId, key, value);
-            enqueue(call);
-        }
-        try {
-            combine();
-            return awaiter.applyAsLong(call);
-        } finally {
-            if (!call.isDone) {
-                call.abandon();
-            }
         }
     }
 

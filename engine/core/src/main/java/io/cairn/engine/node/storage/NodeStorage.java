@@ -162,8 +162,6 @@ public final class NodeStorage implements AutoCloseable {
             .segmentsAhead((int)configuration.integer(ConfigKeys.WAL_SEGMENTS_AHEAD))
             .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
             .preparingGently(settings.backgroundThreads())
-            // A Syncer with its own thread does not poll: the Sequencer appends to the page meanwhile, which the fsync then writes again.
-            .pollingWrites(settings.backgroundThreads() && settings.threads().pollsDevices() && settings.threads().syncsInline())
             .forceMethod(ForceMethods.of(configuration))
             .acknowledgesUnforced(configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP)
             .epochClockMs(settings.epochClock()::time);

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
@@ -291,7 +292,6 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     }
 
     private int tidy() {
-        views.flushReplies();
         final int work = tables.arena().tidy();
         if (work > 0) {
             counts.livePages.set(tables.arena().livePages());
@@ -337,7 +337,6 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private void shareIfCurrent() {
         if (applied >= answered && views.live() == null && machine instanceof KeyValueStateMachine keyValues) {
             views.share(applied, timestampMs, keyValues, admission.headroomPages());
-            views.deferReplies(sessions);
         }
     }
 

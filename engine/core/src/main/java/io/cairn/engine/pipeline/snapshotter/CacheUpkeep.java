@@ -19,7 +19,8 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The Snapshotter's duties towards the page cache: memory for the copies of a snapshot, and a new state when a page turns out damaged.
+ * The Snapshotter's duties towards the page cache: it watches the memory that the copies of a snapshot take, and builds a new state
+ * when a page turns out damaged.
  * <p>
  * The damaged snapshot is set aside and the newest one that is left is restored; the Applier then applies the log again, without answering. A member
  * whose log does not reach back that far asks the others for a snapshot. Only the set-aside changes the disk, and a start would do the same, so a
@@ -40,7 +41,6 @@ final class CacheUpkeep {
     private final SyncerRequests syncer;
     private final ApplierRequests applier;
     private final EngineStatistics statistics;
-    private final CopyForecast copies = new CopyForecast();
     private long retiredBytesBefore;
     private boolean hadTooManyCopies;
     /** The page that made the state in use unusable; null if there is none. */
@@ -60,15 +60,6 @@ final class CacheUpkeep {
         this.applier = applier;
         this.statistics = statistics;
         store = storage.snapshots();
-    }
-
-    /** In every cycle. Memory for the copies of the next snapshot is faulted in between snapshots, because that would slow one down. */
-    void tick(final long nowNs, final boolean isBetweenSnapshots) {
-        final PageCache cache = storage.cache();
-        if (cache != null) {
-            final long copyBytes = copies.update(nowNs, positions.applied.get(), positions.appliedBytes.get(), cache.dirtyBytes(), cache.pageSize());
-            cache.keepSpare(isBetweenSnapshots ? copyBytes : 0);
-        }
     }
 
     /** Before the state is frozen. Old versions that views keep are no reason to exceed the rate. */

@@ -43,7 +43,7 @@ final class ReplayEstimate {
     }
 
     /** About how many pages a stretch of the log changes, if none is changed twice. */
-    static long touchedPages(final long entries, final long logBytes) {
+    private static long touchedPages(final long entries, final long logBytes) {
         return Math.max(entries, logBytes / LOG_BYTES_PER_PAGE);
     }
 

@@ -296,7 +296,6 @@ public final class SnapshotterAgent implements Agent {
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, isIncomplete || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
         compaction.updateStatus();
-        cache.tick(nowNs, state == State.IDLE);
         replan(nowNs);
         // Retention waits for a snapshot that is being received, but files that it has removed already need not.
         final boolean mayRelease = (isReceiving() || received.isActive()) && pause.isOver(nowNs);
