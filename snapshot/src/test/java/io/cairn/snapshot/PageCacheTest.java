@@ -289,6 +289,37 @@ class PageCacheTest {
         }
     }
 
+    @Test
+    void shouldKeepSpareMemoryWithinItsBoundUntilItIsNoLongerWanted() {
+        final int mib = 1 << 20;
+        final PageCache roomy = new PageCache(16 * mib, 4096);
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(roomy)) {
+            state.change(new SplittableRandom(1), 10, KEYS);
+            take(store, state, 1, false);
+            final long needed = roomy.usedBytes();
+            roomy.keepSpare(8 * mib);
+            work(store, 1, 40);
+            final long prepared = roomy.usedBytes();
+            assertEquals(needed + 8 * mib, prepared, mib);
+
+            roomy.keepSpare(0);
+            state.change(new SplittableRandom(2), 500, KEYS);
+            assertEquals(prepared, roomy.usedBytes());
+
+            roomy.keepSpare(64 * mib);
+            work(store, 40, 80);
+            assertEquals(15 * mib, roomy.usedBytes(), mib);
+            assertEquals(0, roomy.evictionCount());
+
+            final long digest = state.digest();
+            roomy.keepSpare(0);
+            work(store, 80, 160);
+            assertTrue(roomy.usedBytes() < prepared, roomy.usedBytes() + " bytes");
+            assertEquals(digest, state.digest());
+        }
+        assertEquals(0, roomy.usedBytes());
+    }
+
     private static void work(final SnapshotStore store, final int fromSecond, final int toSecond) {
         for (int second = fromSecond; second < toSecond; second++) {
             store.doWork(second * 1_000_000_000L);

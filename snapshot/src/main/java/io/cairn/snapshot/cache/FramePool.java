@@ -5,14 +5,17 @@ import io.cairn.fsm.page.PageStateException;
 import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.SpanPool;
+import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /**
  * The frames of a cache, each the memory of one page, shared by any number of arenas.
@@ -31,6 +34,7 @@ public final class FramePool {
     /** Table entries that one turn of the clock hand passes at most. */
     private static final int HAND_STEPS_MAX = 16_384;
     private static final int RETURN_FRAMES_MAX = 512;
+    private static final int PREFAULT_FRAMES_MAX = 512;
     /** Memory that stays unused for this long goes back to the system. */
     private static final long SPARE_WINDOW_NS = TimeUnit.SECONDS.toNanos(8);
 
@@ -64,6 +68,7 @@ public final class FramePool {
     private long windowStartNs;
     private long spareMin;
     private long surplus;
+    private long spareWanted;
     private volatile long capacity;
     private long reserve;
     private long mapped;
@@ -207,17 +212,49 @@ public final class FramePool {
         return pending > BATCH_FRAMES_MAX && mapped + pending > capacity - reserve / 4;
     }
 
+    /** Has {@link #doWork} keep so much memory ready for new pages, as far as the capacity allows. */
+    public synchronized void keepSpare(final long bytes) {
+        spareWanted = bytes / pageSize;
+    }
+
+    /**
+     * Evicts down to the capacity, takes the memory that is wanted ahead, and returns unused memory to the system, a little at a time.
+     *
+     * @return the amount of work done.
+     */
+    public int doWork(final long nowNs) {
+        return prefault() + shrink(nowNs);
+    }
+
+    /** The first store to a frame faults, which costs several times as much as copying a page. This thread pays that, outside the lock. */
+    private int prefault() {
+        final long[] frames;
+        synchronized (this) {
+            final long count = Math.min(PREFAULT_FRAMES_MAX, Math.min(spareWanted - spare(), capacity - reserve - resident));
+            if (count <= 0 || members.isEmpty()) {
+                return 0;
+            }
+            frames = LongStream.generate(memory::take).limit(count).takeWhile(frame -> frame != 0).toArray();
+            resident += frames.length;
+        }
+        for (final long frame : frames) {
+            UnsafeApi.putByte(frame, (byte)0);
+        }
+        synchronized (this) {
+            Arrays.stream(frames).forEach(free::add);
+            if (members.isEmpty()) {
+                releaseAll();
+            }
+        }
+        return frames.length;
+    }
+
     /** Frames that take memory and hold no page. */
     private long spare() {
         return idle.get() + resident - mapped;
     }
 
-    /**
-     * Evicts down to the capacity, and returns unused memory to the system, a little at a time.
-     *
-     * @return the amount of work done.
-     */
-    public int doWork(final long nowNs) {
+    private int shrink(final long nowNs) {
         final long[] frames;
         synchronized (this) {
             final int evicted = mapped > capacity - reserve ? evict(false) : 0;
@@ -240,7 +277,7 @@ public final class FramePool {
 
     /** The surplus is the number of frames that were spare during the whole last window. */
     private void updateSurplus(final long nowNs) {
-        final long spare = Math.max(0, spare() - Math.min(reserve, BATCH_FRAMES_MAX));
+        final long spare = Math.max(0, spare() - spareWanted - Math.min(reserve, BATCH_FRAMES_MAX));
         spareMin = Math.min(spareMin, spare);
         surplus = Math.min(surplus, spare);
         if (!hasWindow || nowNs - windowStartNs >= SPARE_WINDOW_NS) {

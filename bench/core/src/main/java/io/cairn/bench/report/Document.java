@@ -123,7 +123,7 @@ public record Document(
         return new Document(command, profile, durability, configuration, machine, results, floors, runs, fields);
     }
 
-    List<String> findings() {
+    public List<String> findings() {
         return more.get("findings") instanceof final List<?> findings ? findings.stream().map(String::valueOf).toList() : List.of();
     }
 

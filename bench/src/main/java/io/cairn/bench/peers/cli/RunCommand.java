@@ -163,16 +163,19 @@ final class RunCommand implements Callable<Integer> {
         try (Floors floors = new Floors(directory.path(), Math.min(workload.valueSizes().meanBytes(), FLOOR_RECORD_BYTES_MAX));
             TimelineRecorder timelines = isWithoutTimeline ? TimelineRecorder.off() : TimelineRecorder.start()) {
             final boolean waitsForFsync = workload.isSynced() && workload.mix().share(Mix.Operation.PUT) > 0;
-            final List<Peer> peers = new ArrayList<>();
-            stores.forEach((name, store) -> peers.add(
+            final List<WorkloadPeer> turns = new ArrayList<>();
+            stores.forEach((name, store) -> turns.add(
                 new WorkloadPeer(name, store, workload, (label, outcome) -> timelines.add(label, waitsForFsync, outcome.traces()))));
+            final List<Peer> peers = List.copyOf(turns);
             final PeersRun run = new PeersRun(PeersPlan.of(workload.keys(), (int) runs, SEED), place, progress::say, floors::measureSlice);
             run.run(peers, List.of(workload.isSynced()));
             progress.done();
             if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
                 final Document document = new RunReport(workload, peers, run)
                     .document(selection.profileName(workload), selection.warnings(), directory, floors.results());
-                output.write(spec.commandLine().getOut(), timelines.addTo(document), Map.of());
+                final List<String> findings =
+                    Stream.concat(document.findings().stream(), turns.stream().flatMap(peer -> peer.findings().stream())).toList();
+                output.write(spec.commandLine().getOut(), timelines.addTo(document.with("findings", findings)), Map.of());
             }
             if (!run.passedOver().isEmpty()) {
                 throw new BenchException(run.passedOver().entrySet().stream().map(failed -> failed.getKey() + " failed: " + failed.getValue())

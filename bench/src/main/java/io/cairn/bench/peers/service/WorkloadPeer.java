@@ -4,6 +4,7 @@ import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.timeline.Drift;
 import io.cairn.bench.workload.RemoteCairn;
 import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
@@ -33,6 +34,7 @@ public final class WorkloadPeer implements Peer {
     private final Workload workload;
     private final boolean isRemote;
     private final BiConsumer<String, WorkloadOutcome> onOutcome;
+    private final List<String> findings = new ArrayList<>();
     private int runs;
 
     /**
@@ -104,16 +106,33 @@ public final class WorkloadPeer implements Peer {
             final String callers = threads + (threads == 1 ? " thread" : " threads");
             // A single count stays out of the series' name, so that reports with different counts can be compared.
             final String mode = workload.threads().size() > 1 ? callers : workload.rate() > 0 ? "open" : "closed";
-            final WorkloadOutcome outcome = WorkloadRunner.run(store, workload(turn), threads, seeds);
+            final String label = name + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs;
+            final WorkloadOutcome outcome = run(turn, threads, seeds, label);
             if (workload.mix().operations().size() > 1) {
                 results.add(outcome.total(mode, fields));
             }
             results.addAll(outcome.byOperation(mode, fields));
             if (!turn.isWarmUp()) {
-                onOutcome.accept(name + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs, outcome);
+                onOutcome.accept(label, outcome);
             }
         }
         return results;
+    }
+
+    private WorkloadOutcome run(final Turn turn, final int threads, final SplittableRandom seeds, final String label) throws InterruptedException {
+        if (isRemote || workload(turn).durationNs() < Drift.RUN_NS_MIN) {
+            return WorkloadRunner.run(store, workload(turn), threads, seeds);
+        }
+        try (Drift drift = new Drift(turn.directory())) {
+            final WorkloadOutcome outcome = WorkloadRunner.run(store, workload(turn), threads, seeds);
+            findings.addAll(drift.findings(label, outcome.traces()));
+            return outcome;
+        }
+    }
+
+    /** The drift of the long turns so far. */
+    public List<String> findings() {
+        return findings;
     }
 
     @Override
