@@ -98,7 +98,7 @@ public final class PageCache {
      * Does nothing.
      *
      * @param bytes ignored.
-     * @deprecated the cache takes memory when it needs it.
+     * @deprecated the cache decides how much memory it keeps ready.
      */
     @Deprecated
     public void keepSpare(final long bytes) {

@@ -16,6 +16,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.SystemPages;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
@@ -290,34 +291,19 @@ class PageCacheTest {
     }
 
     @Test
-    void shouldKeepSpareMemoryWithinItsBoundUntilItIsNoLongerWanted() {
-        final int mib = 1 << 20;
-        final PageCache roomy = new PageCache(16 * mib, 4096);
-        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(roomy)) {
-            state.change(new SplittableRandom(1), 10, KEYS);
+    void shouldKeepASixteenthOfItsHugePagesReadyForNewPages() {
+        final PageCache huge = new PageCache(64 << 20, PAGE_SIZE, (int)SystemPages.CURRENT.hugeSizeBytes(), true);
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(huge)) {
+            state.change(new SplittableRandom(1), 3_000, KEYS);
             take(store, state, 1, false);
-            final long needed = roomy.usedBytes();
-            roomy.keepSpare(8 * mib);
             work(store, 1, 40);
-            final long prepared = roomy.usedBytes();
-            assertEquals(needed + 8 * mib, prepared, mib);
+            final long prepared = huge.usedBytes();
+            assertTrue(prepared - (long)state.tables().arena().livePages() * PAGE_SIZE >= prepared / 18, prepared + " bytes");
 
-            roomy.keepSpare(0);
-            state.change(new SplittableRandom(2), 500, KEYS);
-            assertEquals(prepared, roomy.usedBytes());
-
-            roomy.keepSpare(64 * mib);
-            work(store, 40, 80);
-            assertEquals(15 * mib, roomy.usedBytes(), mib);
-            assertEquals(0, roomy.evictionCount());
-
-            final long digest = state.digest();
-            roomy.keepSpare(0);
-            work(store, 80, 160);
-            assertTrue(roomy.usedBytes() < prepared, roomy.usedBytes() + " bytes");
-            assertEquals(digest, state.digest());
+            state.change(new SplittableRandom(2), 1, KEYS);
+            assertEquals(prepared, huge.usedBytes());
         }
-        assertEquals(0, roomy.usedBytes());
+        assertEquals(0, huge.usedBytes());
     }
 
     private static void work(final SnapshotStore store, final int fromSecond, final int toSecond) {

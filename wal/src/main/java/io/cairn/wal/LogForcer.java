@@ -26,12 +26,14 @@ final class LogForcer {
     /** Each record that is walked is a cache miss. A longer group is entered through the sparse index. */
     private static final int WALKED_RECORDS_MAX = 256;
     private static final int MAPPED_TAIL_BYTES = 128 << 10;
+    private static final int WRITE_BEHIND_BYTES = 1 << 20;
 
     private final StorageIo storageIo;
     private final Path dir;
     private final ForceMethod method;
     /** Null where marks are stored through the mapping. */
     private final ByteBuffer markSector;
+    private final boolean writesBehind;
     private final LogMetadata metadata;
     private final LogPositions positions;
     private final Span span = new Span(Operation.FSYNC);
@@ -56,6 +58,7 @@ final class LogForcer {
         storageIo = context.storageIo();
         dir = context.dir();
         method = context.forceMethod();
+        writesBehind = context.isPreparingGently();
         markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
     }
 
@@ -92,7 +95,12 @@ final class LogForcer {
      * @return how many entries became durable.
      */
     int force(final boolean onlyFull) {
-        return force(onlyFull, false);
+        return force(onlyFull && !isWriteBehindDue(), false);
+    }
+
+    /** Writing a whole segment at once stalls the other threads for many milliseconds, in the kernel or on the host. */
+    private boolean isWriteBehindDue() {
+        return writesBehind && segment.publishedEnd() - offset >= WRITE_BEHIND_BYTES;
     }
 
     /** Seals every segment that has ended and names the one after them, even if no entry is in it. The steps are those of any roll. */

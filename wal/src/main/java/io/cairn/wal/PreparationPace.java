@@ -9,6 +9,8 @@ import java.util.function.BooleanSupplier;
 /** Spreads the preparation of a segment over time, unless the appender is about to need it. Owner: the {@link SegmentAllocator}. */
 final class PreparationPace {
     static final int SLICE_LENGTH = IoBudget.SLICE_BYTES_MIN;
+    /** Even urgent work is fsynced in parts, or a commit would wait for the whole segment. */
+    private static final int URGENT_SLICES = 4;
     private static final int REST_SHARE = 3;
     private static final long REST_MAX_NS = 5_000_000L;
     private static final long REST_AHEAD_NS = 20_000_000L;
@@ -24,6 +26,7 @@ final class PreparationPace {
     private long unsyncedBytes;
     private long preparedBytes;
     private int segmentBytes;
+    private long roomAtBeginBytes;
     private volatile boolean isHurried;
 
     /** @param hasSpaceToFree whether the allocator has files to delete, which wait for this segment. */
@@ -45,13 +48,14 @@ final class PreparationPace {
         segmentBytes = length;
         sliceStartNs = System.nanoTime();
         preparedBytes = 0;
+        roomAtBeginBytes = roomBytes(preTouch.tail(), ready.peek());
     }
 
     /** Counts a slice that was written. @return true if the slices so far should be fsynced now. */
     boolean endSlice(final boolean isKeptClean) {
         unsyncedBytes += SLICE_LENGTH;
         preparedBytes += SLICE_LENGTH;
-        final boolean isSyncDue = isKeptClean && unsyncedBytes + SLICE_LENGTH > budget.sliceBytes() && !isUrgent();
+        final boolean isSyncDue = isKeptClean && unsyncedBytes + SLICE_LENGTH > (long)budget.sliceBytes() * (isUrgent() ? URGENT_SLICES : 1);
         if (isSyncDue) {
             unsyncedBytes = 0;
         }
@@ -86,7 +90,10 @@ final class PreparationPace {
         return !ready.isEmpty() && tail != null && preparedBytes > tail.publishedEnd();
     }
 
-    /** The log is closing; or the appender has no segment, or less room than half of this one. While segments grow, less than all of it. */
+    /**
+     * True if the log is closing, or the appender may run out of room. It has enough if, at its present rate, it uses less than half of that
+     * room until this segment is finished. One that is far into its segment may be waiting with a long record, so its rate proves nothing.
+     */
     private boolean isUrgent() {
         final Segment next = ready.peek();
         if (isHurried || next != null && next.length() >= segmentBytes) {
@@ -96,7 +103,19 @@ final class PreparationPace {
         if (segment == null || segment.isRetired()) {
             return true;
         }
-        final long roomBytes = segment.limit() - segment.publishedEnd() + (next == null ? 0L : next.length());
+        final long roomBytes = roomBytes(segment, next);
+        if (roomBytes >= segment.length() / 2 && lasts(roomBytes, roomAtBeginBytes - roomBytes, preparedBytes, segmentBytes)) {
+            return false;
+        }
         return roomBytes < (segment.length() < segmentBytes ? segmentBytes : segmentBytes / 2);
+    }
+
+    /** Whether half of the room lasts for the rest of a segment, if the appender has used so much during its first part. */
+    static boolean lasts(final long roomBytes, final long usedBytes, final long preparedBytes, final long segmentBytes) {
+        return 2.0 * usedBytes * (segmentBytes - preparedBytes) < (double)roomBytes * preparedBytes;
+    }
+
+    private static long roomBytes(final Segment tail, final Segment next) {
+        return tail == null || tail.isRetired() ? 0 : tail.limit() - tail.publishedEnd() + (next == null ? 0L : next.length());
     }
 }

@@ -31,7 +31,7 @@ import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
  * that is dirty already costs nothing. Write-back makes pages clean again after a while, hence the touching ahead of the appender.
  * <p>
  * Not so where commits wait for fsyncs: each would wait for the dirty segment to be written. There it is synced slice by slice within the
- * {@link IoBudget}, unless the appender is about to need it, and stays clean until it is touched.
+ * {@link IoBudget}, without pauses if the appender is about to need it, and stays clean until it is touched.
  */
 final class SegmentFactory {
     private final WalContext context;

@@ -372,7 +372,7 @@ public final class WalContext {
 
     /**
      * Sets the choice that the allocator, on a thread of its own, rests between slices of a segment that nobody waits for yet. Off by default: who
-     * drives the allocator by hand waits for it.
+     * drives the allocator by hand waits for it. It also makes {@link WriteAheadLog#forceFull} write a segment in parts.
      *
      * @param value of the setting.
      * @return this.

@@ -450,7 +450,8 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Forces and seals full segments only: what every durability level needs. Syncer.
+     * Fsyncs and seals full segments, which every durability level needs. With {@link WalContext#preparingGently} it also fsyncs the last segment
+     * whenever a mebibyte has been appended. Syncer.
      *
      * @return how many entries became durable, 0 when idle.
      */

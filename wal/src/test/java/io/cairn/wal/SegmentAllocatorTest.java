@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.layout.RecordDescriptor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,6 +38,26 @@ final class SegmentAllocatorTest {
 
                 assertEquals(recycles, disk.files().stream().filter(file -> disk.sizeOf(file) == SEGMENT_BYTES).count() < 5, disk.files()::toString);
                 assertSurvivesPowerLoss(disk, fixture);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void shouldWriteBehindBeforeASegmentIsFullOnlyIfGentle(final boolean isGentle) {
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1)) {
+            final LogFixture fixture = new LogFixture(Path.of("/log"), disk);
+            try (WriteAheadLog log = new WriteAheadLog(
+                fixture.context().segmentBytes(4 << 20).preparingGently(isGentle).acknowledgesUnforced(true).conclude())) {
+                fixture.log = log;
+                long forced = 0;
+                for (int index = 1; index <= 200; index++) {
+                    fixture.append(RecordDescriptor.COMMAND, index, 1, 8_000);
+                    log.publish();
+                    forced += log.forceFull();
+                }
+
+                assertEquals(isGentle ? (1 << 20) / RecordDescriptor.alignedLength(8_000) + 1 : 0, forced);
             }
         }
     }

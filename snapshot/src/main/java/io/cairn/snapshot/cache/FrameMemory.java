@@ -35,6 +35,10 @@ final class FrameMemory {
         this.hugePages = hugePages && extentBytes >= SystemPages.CURRENT.hugeSizeBytes();
     }
 
+    boolean usesHugePages() {
+        return hugePages;
+    }
+
     /** @return a frame, or 0 if the system has no memory. */
     synchronized long take() {
         if (!returned.isEmpty()) {

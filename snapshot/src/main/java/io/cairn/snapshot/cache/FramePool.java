@@ -35,6 +35,8 @@ public final class FramePool {
     private static final int HAND_STEPS_MAX = 16_384;
     private static final int RETURN_FRAMES_MAX = 512;
     private static final int PREFAULT_FRAMES_MAX = 512;
+    private static final int AHEAD_BYTES_MAX = 8 << 20;
+    private static final int AHEAD_SHARE = 16;
     /** Memory that stays unused for this long goes back to the system. */
     private static final long SPARE_WINDOW_NS = TimeUnit.SECONDS.toNanos(8);
 
@@ -68,7 +70,6 @@ public final class FramePool {
     private long windowStartNs;
     private long spareMin;
     private long surplus;
-    private long spareWanted;
     private volatile long capacity;
     private long reserve;
     private long mapped;
@@ -212,13 +213,8 @@ public final class FramePool {
         return pending > BATCH_FRAMES_MAX && mapped + pending > capacity - reserve / 4;
     }
 
-    /** Has {@link #doWork} keep so much memory ready for new pages, as far as the capacity allows. */
-    public synchronized void keepSpare(final long bytes) {
-        spareWanted = bytes / pageSize;
-    }
-
     /**
-     * Evicts down to the capacity, takes the memory that is wanted ahead, and returns unused memory to the system, a little at a time.
+     * Evicts down to the capacity, faults in memory for new pages, and returns unused memory to the system, a little at a time.
      *
      * @return the amount of work done.
      */
@@ -226,11 +222,15 @@ public final class FramePool {
         return prefault() + shrink(nowNs);
     }
 
-    /** The first store to a frame faults, which costs several times as much as copying a page. This thread pays that, outside the lock. */
+    private long framesAhead() {
+        return memory.usesHugePages() ? Math.min(AHEAD_BYTES_MAX / pageSize, mapped / AHEAD_SHARE) : 0;
+    }
+
+    /** The first store to a huge page can take milliseconds. This thread makes it, outside the lock, so that no write waits for it. */
     private int prefault() {
         final long[] frames;
         synchronized (this) {
-            final long count = Math.min(PREFAULT_FRAMES_MAX, Math.min(spareWanted - spare(), capacity - reserve - resident));
+            final long count = Math.min(PREFAULT_FRAMES_MAX, Math.min(framesAhead() - spare(), capacity - reserve - resident));
             if (count <= 0 || members.isEmpty()) {
                 return 0;
             }
@@ -277,7 +277,7 @@ public final class FramePool {
 
     /** The surplus is the number of frames that were spare during the whole last window. */
     private void updateSurplus(final long nowNs) {
-        final long spare = Math.max(0, spare() - spareWanted - Math.min(reserve, BATCH_FRAMES_MAX));
+        final long spare = Math.max(0, spare() - framesAhead() - Math.min(reserve, BATCH_FRAMES_MAX));
         spareMin = Math.min(spareMin, spare);
         surplus = Math.min(surplus, spare);
         if (!hasWindow || nowNs - windowStartNs >= SPARE_WINDOW_NS) {

@@ -2,7 +2,6 @@ package io.cairn.engine.node.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotContext;
@@ -220,12 +219,10 @@ final class NodeRecovery {
      */
     private SnapshotContext snapshotContext() {
         final long rate = configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE);
-        // Each fsync also writes the file system's journal, so they are frequent only where commits wait for the same disk.
-        final boolean sparesCommits = rate != 0 && configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
         return new SnapshotContext()
             .anyCluster(settings.member())
             .sliceBytes(rate == 0 ? SNAPSHOT_SLICE_MAX : SNAPSHOT_SLICE_MIN)
-            .forceBytes(Math.min(SNAPSHOT_FORCE_MAX, sparesCommits ? Math.max(SNAPSHOT_FORCE_MIN, rate / SNAPSHOT_FORCE_RATE) : Long.MAX_VALUE))
+            .forceBytes(Math.min(SNAPSHOT_FORCE_MAX, rate != 0 ? Math.max(SNAPSHOT_FORCE_MIN, rate / SNAPSHOT_FORCE_RATE) : Long.MAX_VALUE))
             .dir(snapshotDirectory)
             .storageIo(storageIo)
             .machineName(settings.stateMachineName())
