@@ -1,6 +1,6 @@
 package io.cairn.bench.cli;
 
-import org.agrona.SystemUtil;
+import io.cairn.engine.config.ValueType;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -25,9 +25,7 @@ public final class Converters {
                 if (text.isEmpty() || Character.isDigit(text.charAt(text.length() - 1))) {
                     throw new NumberFormatException(text);
                 }
-                final long nanos = text.endsWith("min") ?
-                    TimeUnit.MINUTES.toNanos(Long.parseLong(text.substring(0, text.length() - 3))) :
-                    SystemUtil.parseDuration("duration", text);
+                final long nanos = ValueType.DURATION.parseLong(text);
                 if (nanos < 1 || nanos > TimeUnit.MINUTES.toNanos(MINUTES_MAX)) {
                     throw new TypeConversionException("'" + text + "' is not between 1ns and " + MINUTES_MAX + "min");
                 }
@@ -43,7 +41,7 @@ public final class Converters {
         @Override
         public Long convert(final String text) {
             try {
-                final long bytes = SystemUtil.parseSize("size", text);
+                final long bytes = ValueType.SIZE.parseLong(text);
                 if (bytes < 1) {
                     throw new TypeConversionException("'" + text + "' must be at least 1");
                 }

@@ -202,12 +202,7 @@ public final class ConfigKey {
     }
 
     long parseLong(final String value) {
-        return switch (type) {
-            case SIZE -> SystemUtil.parseSize(name, value);
-            case DURATION -> SystemUtil.parseDuration(name, value.toLowerCase(Locale.ROOT));
-            case INTEGER -> Long.parseLong(value);
-            default -> throw new IllegalStateException(name + " is not a number: its type is " + type);
-        };
+        return type.parseLong(value);
     }
 
     private double number(final String value) {

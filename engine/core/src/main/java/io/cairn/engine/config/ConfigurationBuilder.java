@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Collects the layers of a configuration and judges the outcome, once, in {@link #conclude()}. One thread.
@@ -151,12 +152,7 @@ public final class ConfigurationBuilder {
                 put(settings, name, new Setting(fromFile.written(name), "file " + path, Layer.FILE));
             }
         }
-        for (final String property : new TreeSet<>(system.stringPropertyNames())) {
-            if (isKey(property)) {
-                final Setting setting = new Setting(system.getProperty(property).strip(), "system property " + property, Layer.SYSTEM);
-                put(settings, property.substring(PREFIX.length()), setting);
-            }
-        }
+        final List<String> warnings = putSystemProperties(settings);
         code.forEach((name, value) -> put(settings, name, new Setting(value.strip(), "code", Layer.CODE)));
 
         final ProcessLimits given = limits == null ? ProcessLimits.current() : limits;
@@ -164,13 +160,31 @@ public final class ConfigurationBuilder {
         BufferDefaults.apply(settings);
         RetentionDefaults.apply(settings);
 
-        final List<String> warnings = new ArrayList<>();
         final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings);
         ProfileFit.apply(configuration, settings);
         ThreadChoice.explain(configuration, settings);
         ConfigValidator.refuse(configuration);
         warnings.addAll(ConfigValidator.doubts(configuration));
         return configuration;
+    }
+
+    /** The application may have properties of its own with this prefix. @return warnings for those that are no keys. */
+    private List<String> putSystemProperties(final Map<ConfigKey, Setting> settings) {
+        final List<String> names = Stream.concat(ConfigKeys.all().stream().map(ConfigKey::name), Stream.of(PROFILE, CONFIG)).toList();
+        final List<String> warnings = new ArrayList<>();
+        for (final String property : new TreeSet<>(system.stringPropertyNames())) {
+            if (!isKey(property)) {
+                continue;
+            }
+            final String name = property.substring(PREFIX.length());
+            if (Spelling.isNearMiss(name, names)) {
+                put(settings, name, new Setting(system.getProperty(property).strip(), "system property " + property, Layer.SYSTEM));
+            } else {
+                warnings.add(EffectiveConfiguration.PROPERTY_WARNING + property + " is not a key of Cairn, and is ignored" +
+                    Spelling.suggestion(name, names));
+            }
+        }
+        return warnings;
     }
 
     private String chooseProfile(final ConfigurationFile fromFile) {

@@ -10,6 +10,9 @@ import java.util.Map;
  * the later wins. Immutable, any thread.
  */
 public final class EffectiveConfiguration {
+    /** How the warning about an ignored system property begins. */
+    static final String PROPERTY_WARNING = "the system property ";
+
     private final String profileName;
     private final Map<ConfigKey, Setting> settings;
     private final ProcessLimits limits;
@@ -87,6 +90,15 @@ public final class EffectiveConfiguration {
      */
     public List<String> warnings() {
         return warnings;
+    }
+
+    /**
+     * Those {@link #warnings} that name a system property with the prefix {@code cairn.} which is not a key.
+     *
+     * @return one line for each.
+     */
+    public List<String> ignoredProperties() {
+        return warnings().stream().filter(warning -> warning.startsWith(PROPERTY_WARNING)).toList();
     }
 
     /**

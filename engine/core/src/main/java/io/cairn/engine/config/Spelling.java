@@ -1,11 +1,14 @@
 package io.cairn.engine.config;
 
 import java.util.Collection;
+import java.util.Locale;
 
 /**
  * Finds the word that was probably meant.
  */
 final class Spelling {
+    private static final int SHORT_LENGTH = 5;
+
     private Spelling() {
     }
 
@@ -28,6 +31,13 @@ final class Spelling {
             }
         }
         return nearest == null ? "" : " (did you mean " + nearest + "?)";
+    }
+
+    /** @return true if the word is one of the others but for its case and a typing mistake or two. */
+    static boolean isNearMiss(final String word, final Collection<String> words) {
+        final int distanceMax = word.length() <= SHORT_LENGTH ? 1 : 2;
+        final String plain = word.toLowerCase(Locale.ROOT).replace('_', '.').replace('-', '.');
+        return words.stream().anyMatch(other -> Math.abs(plain.length() - other.length()) <= distanceMax && distance(plain, other) <= distanceMax);
     }
 
     private static int distance(final String left, final String right) {

@@ -4,9 +4,9 @@ package io.cairn.engine.config;
  * The type of a configuration value and how it is written.
  */
 public enum ValueType {
-    /** A size in bytes, written with the suffixes k, m or g (powers of 1,024), or none. */
+    /** A size in bytes, written with the suffixes k, m or g (powers of 1,024; also kB, MiB and so on), or none. */
     SIZE("bytes", "a size such as 64k, 16m or 1g"),
-    /** A duration in nanoseconds, written with the suffixes ns, us, ms or s. */
+    /** A duration in nanoseconds, written with the suffixes ns, us, ms, s, m or min, h or d. */
     DURATION("nanoseconds", "a duration such as 500us, 10ms or 30s"),
     /** A whole number. */
     INTEGER("", "a whole number"),
@@ -34,6 +34,24 @@ public enum ValueType {
      */
     public String unit() {
         return unit;
+    }
+
+    /**
+     * Reads a value of this type, which must be {@link #SIZE}, {@link #DURATION} or {@link #INTEGER}.
+     *
+     * @return the value in its {@link #unit}.
+     * @throws NumberFormatException if the text is not such a value.
+     */
+    public long parseLong(final String text) {
+        if (text.isEmpty()) {
+            throw new NumberFormatException("empty");
+        }
+        return switch (this) {
+            case SIZE -> Units.sizeBytes(text);
+            case DURATION -> Units.durationNs(text);
+            case INTEGER -> Long.parseLong(text);
+            default -> throw new IllegalStateException(this + " is not a whole number");
+        };
     }
 
     String expected() {
