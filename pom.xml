@@ -48,6 +48,7 @@
     <!-- The version that Kafka brings. -->
     <lz4.version>1.11.2</lz4.version>
     <jmh.version>1.37</jmh.version>
+    <micrometer.version>1.15.12</micrometer.version>
     <slf4j.version>2.0.17</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The version that Kafka brings: the benchmarks have both on one class path. -->
@@ -215,6 +216,11 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-core</artifactId>
+        <version>${micrometer.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

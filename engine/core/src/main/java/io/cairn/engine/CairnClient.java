@@ -85,9 +85,7 @@ public final class CairnClient implements AutoCloseable {
         final Path given = context.aeronDirectory();
         driverDirectory = given == null ? DriverDirectory.temporary("client", DriverDirectory.CLIENT_ROOM_BYTES) : null;
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
-        stores = StoreGroup.remote(
-            this::newLink, sessionTimeoutNs, isInvoker, leastIndex -> agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::doWork))
-            .inCluster(agent::historyId);
+        stores = StoreGroup.remote(this::newLink, sessionTimeoutNs, isInvoker, this::version).inCluster(agent::historyId);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {
@@ -180,6 +178,11 @@ public final class CairnClient implements AutoCloseable {
     /** Application callbacks must not run on the thread that carries every request of this client. */
     private <T> CompletableFuture<T> relay(final CompletableFuture<T> future) {
         return isInvoker ? future : stores.callbacks().relay(future);
+    }
+
+    /** @return a state that a member has pinned, and that includes the given entry. */
+    Version version(final long leastIndex) {
+        return agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::doWork);
     }
 
     private void awaitMember() {

@@ -10,6 +10,7 @@ import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
+import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.Tables;
@@ -25,10 +26,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * For tests of other packages: what an engine shows to its own package alone.
+ * For the tools and for tests of other packages: what an engine shows to its own package alone.
  */
 public final class EngineAccess {
     private EngineAccess() {
+    }
+
+    /** @return a state that a member has pinned, and that includes the given entry; to be closed. */
+    public static Version version(final CairnClient client, final long leastIndex) {
+        return client.version(leastIndex);
     }
 
     /** @return a context for a simulated machine with two cores and no memory limit: the limits of this process are not read. */

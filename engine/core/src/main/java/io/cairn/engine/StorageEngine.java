@@ -40,6 +40,7 @@ import io.cairn.engine.rpc.server.CompactionService;
 import io.cairn.engine.rpc.server.DigestService;
 import io.cairn.engine.rpc.server.MemberProperties;
 import io.cairn.engine.rpc.server.VersionService;
+import io.cairn.engine.status.NodeStatus;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -115,6 +116,7 @@ public final class StorageEngine implements AutoCloseable {
             openedEvents = settings.backgroundThreads() ? EventLog.open(memberId) : EventLog.silent();
             new LifeEvents(openedEvents).onOpened(settings.dataDirectory(), storage, System.nanoTime() - startNs);
             settings.threads().warning().ifPresent(new LifeEvents(openedEvents)::onDegraded);
+            configuration.ignoredProperties().forEach(new LifeEvents(openedEvents)::onDegraded);
             openedMonitor = EngineMonitor.open(settings, cluster == null ? 0 : cluster.memberId(), openedEvents);
             openedNetwork = cluster == null ? ClusterNetwork.alone() :
                 ClusterNetwork.open(
@@ -469,6 +471,11 @@ public final class StorageEngine implements AutoCloseable {
         return failure.cause();
     }
 
+    /** @return the engine's counters, health and readiness; after {@link #close}, their last values. */
+    public NodeStatus status() {
+        return monitor.status();
+    }
+
     /** @return errors observed since the start that did not stop the engine: failed snapshots, damage found by the scrubber. */
     public long errorCount() {
         return monitor.errorCount();
@@ -537,9 +544,9 @@ public final class StorageEngine implements AutoCloseable {
         return configuration;
     }
 
-    /** @return the problems that recovery found and tolerated at startup, one line each. */
+    /** @return the problems that recovery found and tolerated at startup, and ignored system properties, one line each. */
     public List<String> warnings() {
-        return storage.warnings();
+        return Stream.concat(storage.warnings().stream(), configuration.ignoredProperties().stream()).toList();
     }
 
     /**

@@ -1,10 +1,13 @@
 package com.example.notes;
 
+import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
-import io.cairn.engine.StorageEngine;
-import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.micrometer.CairnMetrics;
+import io.cairn.engine.status.NodeStatus;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
@@ -17,14 +20,22 @@ public class NotesApplication {
         SpringApplication.run(NotesApplication.class, args);
     }
 
+    /** Spring closes it after the last request has ended. */
     @Bean
-    StorageEngine engine(@Value("${notes.directory}") final String directory) {
-        return StorageEngine.launch(new EngineContext().dataDirectory(Path.of(directory)).profile("small"));
+    Cairn cairn(@Value("${notes.directory}") final String directory) {
+        return Cairn.open(new EngineContext().dataDirectory(Path.of(directory)).profile("small"));
     }
 
-    /** Spring closes a bean before those that it was made with: first the requests end, then this, then the engine. */
     @Bean
-    KeyValueStore store(final StorageEngine engine) {
-        return engine.keyValueStore();
+    CairnMetrics cairnMetrics(final Cairn cairn) {
+        return new CairnMetrics(cairn.engine());
+    }
+
+    @Bean
+    HealthIndicator cairnHealthIndicator(final Cairn cairn) {
+        return () -> {
+            final NodeStatus status = cairn.engine().status();
+            return status.isReady() ? Health.up().build() : Health.down().withDetail("reason", status.reason()).build();
+        };
     }
 }

@@ -1,7 +1,6 @@
 package com.example.notes;
 
 import io.cairn.engine.client.KeyValueException;
-import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -12,34 +11,42 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
+
+import java.util.List;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** {@code PUT}, {@code GET} and {@code DELETE /notes/NAME}. The store takes requests of all threads. */
+/** {@code PUT}, {@code GET} and {@code DELETE /notes/NAME}, and {@code GET /notes?word=WORD}. */
 @RestController
-@RequestMapping("/notes/{name}")
+@RequestMapping("/notes")
 class NotesController {
-    private final KeyValueStore store;
+    private final Notes notes;
 
-    NotesController(final KeyValueStore store) {
-        this.store = store;
+    NotesController(final Notes notes) {
+        this.notes = notes;
     }
 
-    @PutMapping
+    @PutMapping("/{name}")
     ResponseEntity<Void> put(@PathVariable final String name, @RequestBody final byte[] text) {
-        store.put(name.getBytes(UTF_8), text);
+        notes.put(name, new String(text, UTF_8));
         return ResponseEntity.noContent().build();
     }
 
-    @GetMapping
-    ResponseEntity<byte[]> get(@PathVariable final String name) {
-        return ResponseEntity.ofNullable(store.get(name.getBytes(UTF_8)));
+    @GetMapping(path = "/{name}", produces = "text/plain;charset=UTF-8")
+    ResponseEntity<String> get(@PathVariable final String name) {
+        return ResponseEntity.ofNullable(notes.get(name));
     }
 
-    @DeleteMapping
+    @GetMapping
+    List<String> find(@RequestParam final String word) {
+        return notes.namesWith(word);
+    }
+
+    @DeleteMapping("/{name}")
     ResponseEntity<Void> delete(@PathVariable final String name) {
-        return (store.delete(name.getBytes(UTF_8)) ? ResponseEntity.noContent() : ResponseEntity.notFound()).build();
+        return (notes.delete(name) ? ResponseEntity.noContent() : ResponseEntity.notFound()).build();
     }
 
     /** Down to the first status of the engine's own, the request is at fault, such as with too long a name; from there on, the service is. */

@@ -39,6 +39,21 @@ class NotesTest {
     }
 
     @Test
+    void shouldFindNotesByTheirPresentWords() {
+        http.put("/notes/tea", "Green, loose");
+        http.put("/notes/beans", "green");
+        http.put("/notes/paint", "green");
+        http.put("/notes/paint", "greenish");
+        assertEquals("[\"beans\",\"tea\"]", http.getForObject("/notes?word=green", String.class));
+    }
+
+    @Test
+    void shouldShowTheEngineInTheActuator() {
+        assertTrue(http.getForObject("/actuator/health", String.class).contains("\"cairn\":{\"status\":\"UP\"}"));
+        assertEquals(HttpStatus.OK, http.getForEntity("/actuator/metrics/cairn.applied.index", String.class).getStatusCode());
+    }
+
+    @Test
     void shouldSayWhatIsWrongWithAName() {
         final var answer = http.getForEntity("/notes/" + "long".repeat(9_000), String.class);
         assertEquals(HttpStatus.BAD_REQUEST, answer.getStatusCode());

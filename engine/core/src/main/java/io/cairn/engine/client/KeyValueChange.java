@@ -1,5 +1,8 @@
 package io.cairn.engine.client;
 
+import java.util.Arrays;
+import java.util.Objects;
+
 /**
  * A committed change of the key-value machine.
  *
@@ -36,5 +39,16 @@ public record KeyValueChange(long index, long timestampMs, Kind kind, int tableI
             return Long.MAX_VALUE;
         }
         return number >= Long.MAX_VALUE - timestampMs ? Long.MAX_VALUE - 1 : timestampMs + number;
+    }
+
+    @Override
+    public boolean equals(final Object other) {
+        return other instanceof KeyValueChange that && index == that.index && timestampMs == that.timestampMs && kind == that.kind &&
+            tableId == that.tableId && number == that.number && Arrays.equals(key, that.key) && Arrays.equals(value, that.value);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(index, timestampMs, kind, tableId, number, Arrays.hashCode(key), Arrays.hashCode(value));
     }
 }

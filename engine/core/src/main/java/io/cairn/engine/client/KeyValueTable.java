@@ -2,6 +2,7 @@ package io.cairn.engine.client;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
  */
 public interface KeyValueTable {
     /**
-     * A key and its value.
+     * A key and its value. Rows are equal if their contents are.
      *
      * @param key      bytes of the key.
      * @param value    bytes of the value.
@@ -40,6 +41,16 @@ public interface KeyValueTable {
          */
         public Row(final byte[] key, final byte[] value) {
             this(key, value, Long.MAX_VALUE);
+        }
+
+        @Override
+        public boolean equals(final Object other) {
+            return other instanceof Row that && Arrays.equals(key, that.key) && Arrays.equals(value, that.value) && expiryMs == that.expiryMs;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(Arrays.hashCode(key), Arrays.hashCode(value), expiryMs);
         }
     }
 

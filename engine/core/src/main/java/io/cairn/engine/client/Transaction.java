@@ -1,7 +1,9 @@
 package io.cairn.engine.client;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * One table within a {@linkplain KeyValueStore#transaction transaction}. Reads see the transaction's own writes. Writes are buffered until the body
@@ -15,6 +17,15 @@ public interface Transaction {
      * @param value a copy.
      */
     record Entry(byte[] key, byte[] value) {
+        @Override
+        public boolean equals(final Object other) {
+            return other instanceof Entry that && Arrays.equals(key, that.key) && Arrays.equals(value, that.value);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(Arrays.hashCode(key), Arrays.hashCode(value));
+        }
     }
 
     /**

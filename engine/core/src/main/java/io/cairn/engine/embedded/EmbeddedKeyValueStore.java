@@ -6,6 +6,8 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
@@ -168,11 +170,6 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
             out -> out.client().command(buffer, 0, command.length),
             (status, index, answer) -> status == ApplyStatus.OK ? new BatchResult(true, index, -1) :
                 new BatchResult(false, index, answer.failedCondition()));
-    }
-
-    @Override
-    public long put(final byte[] key, final byte[] value) {
-        return defaultTable.put(key, value);
     }
 
     @Override

@@ -25,6 +25,7 @@ import io.cairn.engine.status.AgentKind;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
 import io.cairn.engine.status.EngineHistogram;
+import io.cairn.engine.status.NodeStatus;
 import io.cairn.engine.status.PrometheusEndpoint;
 import io.cairn.engine.status.StatusException;
 import io.cairn.engine.status.layout.HistogramRegion;
@@ -81,6 +82,7 @@ public final class EngineMonitor implements AutoCloseable {
     /** Guarded by this object, as is every use of the counters on a thread that nobody waits for before they are unmapped. */
     private boolean closed;
     private long lastErrorCount;
+    private NodeStatus lastStatus;
 
     private EngineMonitor(
         final EngineCounters counters,
@@ -370,6 +372,11 @@ public final class EngineMonitor implements AutoCloseable {
         return closed ? lastErrorCount : counters.counter(EngineCounter.ERRORS).get();
     }
 
+    /** @return the counters; after the close, their last values. */
+    public synchronized NodeStatus status() {
+        return closed ? lastStatus : counters.status();
+    }
+
     public synchronized List<String> errors() {
         final List<String> errors = new ArrayList<>();
         if (!closed) {
@@ -411,7 +418,11 @@ public final class EngineMonitor implements AutoCloseable {
         if (!closed) {
             lastErrorCount = counters.counter(EngineCounter.ERRORS).get();
             closed = true;
-            counters.close();
+            try {
+                lastStatus = counters.status();
+            } finally {
+                counters.close();
+            }
         }
     }
 

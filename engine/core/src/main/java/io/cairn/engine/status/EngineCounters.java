@@ -171,6 +171,15 @@ public final class EngineCounters implements AutoCloseable {
     /**
      * Unmap. The file stays, so that the last values and the errors of a node that stopped can be read. May be called twice.
      */
+    /**
+     * Reads all counters. Not after {@link #close}.
+     *
+     * @return a copy.
+     */
+    public NodeStatus status() {
+        return new NodeStatus(CounterSample.all(reader()), HistogramSample.all(reader()));
+    }
+
     @Override
     public void close() {
         if (!isClosed) {

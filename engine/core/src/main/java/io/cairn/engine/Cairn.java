@@ -1,0 +1,250 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.config.ConfigKey;
+import io.cairn.engine.config.ConfigKeys;
+import org.agrona.CloseHelper;
+import org.agrona.IoUtil;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * An embedded engine and its key-value store as one object. Any number of threads may share it.
+ *
+ * <pre>{@code
+ * try (Cairn cairn = Cairn.open(Path.of("data"))) {
+ *     cairn.put(key, value);
+ * }
+ * }</pre>
+ */
+public final class Cairn implements KeyValueStore {
+    private static final List<ConfigKey> DIRECTORIES =
+        List.of(ConfigKeys.WAL_DIR, ConfigKeys.SNAPSHOT_DIR, ConfigKeys.STATE_DIR, ConfigKeys.COUNTERS_DIR);
+
+    private final StorageEngine engine;
+    private final KeyValueStore store;
+    /** Null unless the store is temporary. */
+    private final Path temporaryDirectory;
+
+    private Cairn(final StorageEngine engine, final KeyValueStore store, final Path temporaryDirectory) {
+        this.engine = engine;
+        this.store = store;
+        this.temporaryDirectory = temporaryDirectory;
+    }
+
+    /**
+     * Opens a store with the default profile, in which every write is fsynced before it is acknowledged.
+     *
+     * @param directory of the data; it is created if it is missing.
+     * @return the store. It throws what {@link StorageEngine#launch} throws.
+     */
+    public static Cairn open(final Path directory) {
+        return open(new EngineContext().dataDirectory(directory));
+    }
+
+    /** As {@link #open(Path)}, with any profile and settings, or as a member of a cluster. */
+    public static Cairn open(final EngineContext context) {
+        return launch(context, null);
+    }
+
+    /**
+     * Opens an empty store for a test: the ordinary engine with small files and without fsync, in a new directory below {@code java.io.tmpdir}.
+     * System properties that name directories or a port do not apply to it.
+     *
+     * @return the store. Closing it deletes the directory.
+     */
+    public static Cairn temporary() {
+        final Path directory;
+        try {
+            directory = Files.createTempDirectory("cairn-temporary-");
+        } catch (final IOException ex) {
+            throw new EngineException("no directory can be created in " + System.getProperty("java.io.tmpdir") + ": set -Djava.io.tmpdir", ex);
+        }
+        final EngineContext context = new EngineContext().dataDirectory(directory).profile("small")
+            .set(ConfigKeys.DURABILITY, "os").set(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT, "0").set(ConfigKeys.PROMETHEUS_PORT, "0");
+        DIRECTORIES.forEach(key -> context.set(key, ""));
+        return launch(context, directory);
+    }
+
+    private static Cairn launch(final EngineContext context, final Path temporaryDirectory) {
+        StorageEngine engine = null;
+        try {
+            engine = StorageEngine.launch(context);
+            return new Cairn(engine, engine.keyValueStore(), temporaryDirectory);
+        } catch (final RuntimeException | Error ex) {
+            CloseHelper.quietCloseAll(engine, () -> delete(temporaryDirectory));
+            throw ex;
+        }
+    }
+
+    private static void delete(final Path directory) {
+        if (directory != null) {
+            IoUtil.delete(directory.toFile(), false);
+        }
+    }
+
+    Path temporaryDirectory() {
+        return temporaryDirectory;
+    }
+
+    /** @return the engine, for backups, change streams and status. It is closed with this object. */
+    public StorageEngine engine() {
+        return engine;
+    }
+
+    @Override
+    public CompletableFuture<KeyValueTable> tableAsync(final String name) {
+        return store.tableAsync(name);
+    }
+
+    @Override
+    public KeyValueTable table(final String name) {
+        return store.table(name);
+    }
+
+    @Override
+    public CompletableFuture<KeyValueTable> createTableAsync(final String name) {
+        return store.createTableAsync(name);
+    }
+
+    @Override
+    public KeyValueTable createTable(final String name) {
+        return store.createTable(name);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> dropTableAsync(final String name) {
+        return store.dropTableAsync(name);
+    }
+
+    @Override
+    public boolean dropTable(final String name) {
+        return store.dropTable(name);
+    }
+
+    @Override
+    public CompletableFuture<List<String>> tableNamesAsync() {
+        return store.tableNamesAsync();
+    }
+
+    @Override
+    public List<String> tableNames() {
+        return store.tableNames();
+    }
+
+    @Override
+    public CompletableFuture<BatchResult> writeAsync(final WriteBatch batch) {
+        return store.writeAsync(batch);
+    }
+
+    @Override
+    public BatchResult write(final WriteBatch batch) {
+        return store.write(batch);
+    }
+
+    @Override
+    public <T> T transaction(final Function<Transaction, T> body) {
+        return store.transaction(body);
+    }
+
+    @Override
+    public long sync() {
+        return store.sync();
+    }
+
+    @Override
+    public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return store.putAsync(key, value, timeToLive);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> putIfAbsentAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return store.putIfAbsentAsync(key, value, timeToLive);
+    }
+
+    @Override
+    public byte[] get(final byte[] key) {
+        return store.get(key);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> getAsync(final byte[] key) {
+        return store.getAsync(key);
+    }
+
+    @Override
+    public CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
+        return store.multiGetAsync(keys);
+    }
+
+    @Override
+    public CompletableFuture<Row> getRowAsync(final byte[] key) {
+        return store.getRowAsync(key);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> deleteAsync(final byte[] key) {
+        return store.deleteAsync(key);
+    }
+
+    @Override
+    public CompletableFuture<RangeRemoval> deleteRangeAsync(final byte[] from, final byte[] to, final int keysMax) {
+        return store.deleteRangeAsync(from, to, keysMax);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> compareAndSetAsync(final byte[] key, final byte[] expected, final byte[] value, final Duration timeToLive) {
+        return store.compareAndSetAsync(key, expected, value, timeToLive);
+    }
+
+    @Override
+    public CompletableFuture<Long> incrementAsync(final byte[] key, final long delta) {
+        return store.incrementAsync(key, delta);
+    }
+
+    @Override
+    public CompletableFuture<Page> pageAsync(final KeyRange range) {
+        return store.pageAsync(range);
+    }
+
+    @Override
+    public CompletableFuture<Long> countAsync() {
+        return store.countAsync();
+    }
+
+    @Override
+    public RowIterator iterate(final KeyRange range) {
+        return store.iterate(range);
+    }
+
+    @Override
+    public <T> T call(final Function<KeyValueTable, CompletableFuture<T>> request) {
+        return store.call(request);
+    }
+
+    @Override
+    public <T> T await(final CompletableFuture<T> future) {
+        return store.await(future);
+    }
+
+    /** Waits for the requests in flight, and closes the engine. In a {@link EngineContext#failureHandler}, close only {@link #engine()}. */
+    @Override
+    public void close() {
+        CloseHelper.closeAll(store, engine, () -> delete(temporaryDirectory));
+    }
+}

@@ -1,0 +1,53 @@
+package io.cairn.engine.client;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+
+/** Writes and reads the parts of a tuple for {@link KeyCodec}. No encoded part is a prefix of another, so tuples compare part by part. */
+final class KeyParts {
+    /** After a zero byte: the part ends here. It is less than {@link #ZERO}, so a part sorts before its extensions. */
+    private static final byte END = 1;
+    /** After a zero byte: that byte belongs to the part. */
+    private static final byte ZERO = (byte)0xFF;
+
+    private KeyParts() {
+    }
+
+    /** Big-endian. */
+    static void writeNumber(final long value, final int lengthBytes, final ByteArrayOutputStream out) {
+        for (int shift = Byte.SIZE * (lengthBytes - 1); shift >= 0; shift -= Byte.SIZE) {
+            out.write((int)(value >>> shift));
+        }
+    }
+
+    static void writeBytes(final byte[] bytes, final ByteArrayOutputStream out) {
+        for (final byte each : bytes) {
+            out.write(each);
+            if (each == 0) {
+                out.write(ZERO);
+            }
+        }
+        out.write(0);
+        out.write(END);
+    }
+
+    static byte[] readBytes(final ByteBuffer in) {
+        final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        while (true) {
+            final byte each = in.get();
+            final byte meaning = each == 0 ? in.get() : ZERO;
+            if (meaning == END) {
+                return bytes.toByteArray();
+            }
+            if (meaning != ZERO) {
+                throw foreign(in);
+            }
+            bytes.write(each);
+        }
+    }
+
+    static IllegalArgumentException foreign(final ByteBuffer key) {
+        return new IllegalArgumentException(
+            "a stored key of " + key.capacity() + " bytes does not fit this codec: read the table with the codec that wrote it");
+    }
+}

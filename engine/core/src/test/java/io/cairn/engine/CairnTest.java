@@ -1,0 +1,92 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.micrometer.CairnMetrics;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+final class CairnTest {
+    private static final byte[] KEY = {1};
+
+    @Test
+    void shouldKeepWhatWasPutAndReleaseItsDirectory(@TempDir final Path dir) {
+        try (Cairn cairn = Cairn.open(dir)) {
+            cairn.put(KEY, new byte[] {2});
+            assertEquals(1, (long)cairn.transaction(tx -> (long)tx.table(cairn).get(KEY).length));
+        }
+        final Cairn cairn = Cairn.open(dir);
+        assertEquals(Set.of(new Row(KEY.clone(), new byte[] {2})), new HashSet<>(cairn.scan(KeyRange.all())));
+        assertNotEquals(new Row(KEY, new byte[] {2}, 5), cairn.getRow(KEY));
+        cairn.close();
+        cairn.close();
+        assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> cairn.get(KEY)).status());
+    }
+
+    @Test
+    void shouldLeaveNothingOfATemporaryStore(@TempDir final Path elsewhere) throws IOException {
+        final Path directory;
+        System.setProperty("cairn.wal.dir", elsewhere.toString());
+        System.setProperty("cairn.directory", "the application's own");
+        try (Cairn cairn = Cairn.temporary(); Cairn other = Cairn.temporary()) {
+            cairn.put(KEY, KEY);
+            assertNull(other.get(KEY));
+            assertEquals(List.of("the system property cairn.directory is not a key of Cairn, and is ignored"), cairn.engine().warnings());
+            directory = cairn.temporaryDirectory();
+            assertTrue(Files.isDirectory(directory.resolve("wal")));
+        } finally {
+            System.clearProperty("cairn.wal.dir");
+            System.clearProperty("cairn.directory");
+        }
+        assertFalse(Files.exists(directory));
+        try (Stream<Path> files = Files.list(elsewhere)) {
+            assertEquals(List.of(), files.toList());
+        }
+    }
+
+    /** The interface's own version of these throws, or loses a guarantee. */
+    @Test
+    void shouldPassOnEverythingThatTheStoreImplementsItself() throws NoSuchMethodException {
+        for (final Method method : KeyValueStore.class.getMethods()) {
+            final Class<?> ofStore = EmbeddedKeyValueStore.class.getMethod(method.getName(), method.getParameterTypes()).getDeclaringClass();
+            final Class<?> ofCairn = Cairn.class.getMethod(method.getName(), method.getParameterTypes()).getDeclaringClass();
+            assertEquals(ofStore.isInterface(), ofCairn.isInterface(), method.toString());
+        }
+    }
+
+    @Test
+    void shouldReportItsStatusToMicrometerAlsoAfterTheClose() {
+        final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        final Cairn cairn = Cairn.temporary();
+        try (cairn) {
+            new CairnMetrics(cairn.engine()).bindTo(registry);
+            final long index = cairn.put(KEY, KEY);
+            cairn.sync();
+            Members.await(() -> cairn.engine().status().isReady() && registry.get("cairn.applied.index").gauge().value() >= index &&
+                registry.get("cairn.fsync.duration").functionTimer().count() > 0 && registry.get("cairn.forces").functionCounter().count() > 0);
+        }
+        assertTrue(cairn.engine().status().isHealthy());
+        assertEquals("the node is starting, or has been closed", cairn.engine().status().reason());
+    }
+}
