@@ -163,6 +163,11 @@ final class ExamplesTest {
     }
 
     @Test
+    void shouldCopyARocksDatabaseInItsTest() throws IOException, InterruptedException {
+        assertPrints("", "from-rocksdb");
+    }
+
+    @Test
     void shouldRunFromOneJar() throws IOException, InterruptedException {
         assertPrints("Ada: -12\nGrace: 12", "shaded");
     }

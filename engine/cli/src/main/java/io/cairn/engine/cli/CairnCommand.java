@@ -14,7 +14,8 @@ import picocli.CommandLine.ScopeType;
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
         KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, ProfileGroup.class, WalGroup.class, SnapshotGroup.class,
-        CompactCommand.class, BackupCommand.class, RestoreCommand.class, StatCommand.class, DoctorCommand.class
+        CompactCommand.class, BackupCommand.class, RestoreCommand.class, ExportCommand.class, ImportCommand.class,
+        StatCommand.class, DoctorCommand.class
     },
     footer = {
         "",

@@ -129,7 +129,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
                     input.put(lines.toArray());
                 }
             }
-            remarks = doubts.remarks(null);
+            remarks = doubts.remarks(null, new HeaderLines());
         } catch (final IOException ex) {
             inputFailure = ex;
         } catch (final InterruptedException ex) {

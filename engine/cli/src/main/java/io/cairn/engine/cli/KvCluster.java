@@ -2,15 +2,14 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
-import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
-import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
-import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
@@ -78,25 +77,39 @@ final class KvCluster implements KvTarget {
     }
 
     @Override
-    public long scan(final byte[] prefix, final boolean reverse, final Rows rows) {
-        final KeyRange range = reverse ? KeyRange.prefix(prefix).reversed() : KeyRange.prefix(prefix);
-        try (KeyValueStore store = client.keyValueStore(); RowIterator found = store.iterate(range)) {
-            boolean isWanted = true;
-            while (isWanted && found.hasNext()) {
-                final KeyValueTable.Row row = found.next();
-                isWanted = rows.onRow(row.key(), row.value());
-            }
-            return found.index();
+    public KeyValueStore keyValueStore() {
+        return client.keyValueStore();
+    }
+
+    @Override
+    public Version version() {
+        return EngineAccess.version(client, readIndex());
+    }
+
+    /** @return an index that includes every write acknowledged before. */
+    private long readIndex() {
+        try (MachineClient queries = client.machineClient()) {
+            return queries.query(VersionScan.listTablesQuery()).index();
+        }
+    }
+
+    @Override
+    public long scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
+        try (Version version = version()) {
+            final ScanRange range = new ScanRange().reverse(reverse);
+            range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
+            VersionScan.rows(version, tableId, range, row -> rows.onRow(row.key(), row.value()));
+            return version.index();
         } catch (final KeyValueException ex) {
             if (ex.status() != ApplyStatus.MALFORMED) {
                 throw ex;
             }
-            return scanPages(prefix, reverse, rows);
+            return scanPages(tableId, prefix, reverse, rows);
         }
     }
 
     /** Of members of an older version: each page is of one state of the cluster, the next may be of a later one. */
-    private long scanPages(final byte[] prefix, final boolean reverse, final Rows rows) {
+    private long scanPages(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
         final KeyValueCommands encoder = new KeyValueCommands();
         final KeyValueReplies replies = new KeyValueReplies();
         final ExpandableArrayBuffer scratch = new ExpandableArrayBuffer(4 * 1024);
@@ -105,7 +118,7 @@ final class KvCluster implements KvTarget {
         range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
         try (MachineClient queries = client.machineClient()) {
             while (true) {
-                final byte[] query = new byte[encoder.encodeScan(scratch, 0, KeyValueCommands.DEFAULT_TABLE, range)];
+                final byte[] query = new byte[encoder.encodeScan(scratch, 0, tableId, range)];
                 scratch.getBytes(0, query);
                 final MachineClient.Answer answer = queries.query(query);
                 replies.wrap(new UnsafeBuffer(answer.body()), 0, answer.body().length);
@@ -126,13 +139,7 @@ final class KvCluster implements KvTarget {
 
     @Override
     public StorageEngine.Digest digest(final boolean all) {
-        final long index;
-        try (MachineClient queries = client.machineClient()) {
-            final ExpandableArrayBuffer scratch = new ExpandableArrayBuffer();
-            final byte[] query = new byte[new KeyValueCommands().encodeListTables(scratch, 0, 0)];
-            scratch.getBytes(0, query);
-            index = queries.query(query).index();
-        }
+        final long index = readIndex();
         // Of a member that leads no more and does not know it yet, the state may be older than what was acknowledged meanwhile.
         StorageEngine.Digest digest = client.digest(all);
         while (digest.index() < index) {

@@ -27,7 +27,6 @@ import java.util.function.ToLongFunction;
  * again. Where a cluster is reached, its client may send it several times; it has a session for that.
  */
 final class KvCommands implements ReplyHandler {
-    private static final int TABLE = KeyValueCommands.DEFAULT_TABLE;
     private static final int FLUSH_BYTES = 32 * 1024;
 
     /**
@@ -40,6 +39,7 @@ final class KvCommands implements ReplyHandler {
     }
 
     private final KvTarget node;
+    private final int tableId;
     private final Console console;
     private final IdleStrategy backoff = KvTarget.newIdleStrategy();
     private final Format format;
@@ -52,22 +52,23 @@ final class KvCommands implements ReplyHandler {
     private long index;
     private byte[] body;
 
-    KvCommands(final KvTarget node, final Console console, final Format format) {
+    KvCommands(final KvTarget node, final int tableId, final Console console, final Format format) {
         this.node = node;
+        this.tableId = tableId;
         this.console = console;
         this.format = format;
     }
 
-    void put(final String keyText, final String valueText) {
+    void put(final String keyText, final String valueText, final long ttlMs) {
         final UnsafeBuffer key = key(keyText);
         final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
-        call(client -> client.put(TABLE, key, 0, key.capacity(), value, 0, value.capacity()));
+        call(client -> client.put(tableId, new Bytes().wrap(key, 0, key.capacity()), new Bytes().wrap(value, 0, value.capacity()), ttlMs));
         answerIndex();
     }
 
     void delete(final String keyText) {
         final UnsafeBuffer key = key(keyText);
-        call(client -> client.delete(TABLE, key, 0, key.capacity()));
+        call(client -> client.delete(tableId, key, 0, key.capacity()));
         answerIndex();
     }
 
@@ -77,7 +78,7 @@ final class KvCommands implements ReplyHandler {
 
     void get(final String keyText) {
         final UnsafeBuffer key = key(keyText);
-        call(client -> client.get(TABLE, key, 0, key.capacity()));
+        call(client -> client.get(tableId, key, 0, key.capacity()));
         if (status == ApplyStatus.NOT_FOUND) {
             throw new CliFailure("no such key: " + Escapes.text(key.byteArray()));
         }
@@ -96,19 +97,19 @@ final class KvCommands implements ReplyHandler {
 
     void increment(final String keyText, final long delta) {
         final UnsafeBuffer key = key(keyText);
-        final int length = encoder.encodeIncrement(scratch, 0, TABLE, key, 0, key.capacity(), delta);
+        final int length = encoder.encodeIncrement(scratch, 0, tableId, key, 0, key.capacity(), delta);
         call(client -> client.command(scratch, 0, length));
         final long sum = replies.wrap(new UnsafeBuffer(body), 0, body.length).number();
         console.answer(format.json() ? new Json().object().put("value", sum).put("index", index).endObject().toString() : Long.toString(sum));
     }
 
-    void compareAndSet(final String keyText, final String expectedText, final String valueText) {
+    void compareAndSet(final String keyText, final String expectedText, final String valueText, final long ttlMs) {
         final UnsafeBuffer key = key(keyText);
         final UnsafeBuffer expected = new UnsafeBuffer(read(expectedText));
         final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
         final int length = encoder.encodeCompareAndSet(
-            scratch, 0, TABLE, new Bytes().wrap(key, 0, key.capacity()), new Bytes().wrap(expected, 0, expected.capacity()),
-            new Bytes().wrap(value, 0, value.capacity()), 0);
+            scratch, 0, tableId, new Bytes().wrap(key, 0, key.capacity()), new Bytes().wrap(expected, 0, expected.capacity()),
+            new Bytes().wrap(value, 0, value.capacity()), ttlMs);
         call(client -> client.command(scratch, 0, length));
         final boolean isSet = status == ApplyStatus.OK;
         console.answer(format.json() ? new Json().object().put("set", isSet).put("index", index).endObject().toString() :
@@ -123,7 +124,7 @@ final class KvCommands implements ReplyHandler {
         final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
         final Json json = format.json() ? new Json().object().array("rows") : null;
         final long[] rows = {0};
-        final long stateIndex = node.scan(prefix, reverse, (key, value) -> {
+        final long stateIndex = node.scan(tableId, prefix, reverse, (key, value) -> {
             if (console.interruption().isRequested()) {
                 throw new CliFailure("interrupted");
             }

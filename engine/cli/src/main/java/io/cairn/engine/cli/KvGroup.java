@@ -1,8 +1,10 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.client.ReadFrom;
-import org.agrona.SystemUtil;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.config.ValueType;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.KeyValueCommands;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -16,7 +18,7 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-import java.nio.file.Path;
+import java.util.List;
 
 /**
  * {@code cairn kv …}: the key-value state of a data directory, opened by this process.
@@ -36,49 +38,23 @@ final class KvGroup {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--data-dir", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Data directory.")
-    private Path dataDir;
-
-    @Option(names = "--cluster", scope = ScopeType.INHERIT, paramLabel = "HOST:PORT,...",
-        description = "Some or all cluster members, with the addresses they were started with.")
-    private String cluster;
-
     @Mixin
-    private ConnectionOptions connection;
+    private StoreOptions store;
 
-    @Option(names = "--cluster-id", scope = ScopeType.INHERIT, paramLabel = "HEX", description = "Fail unless the cluster has this id.")
-    private String clusterId;
-
-    @Option(names = "--read-from", scope = ScopeType.INHERIT, paramLabel = "WHO",
-        description = "Which member serves reads: leader (the default), any (also linearizable), or local (one member's applied state, possibly "
-            + "stale).")
-    private ReadFrom readFrom;
-
-    @Option(names = "--large-values", scope = ScopeType.INHERIT,
-        description = "Uses buffers for values of 2 to 8 MiB with a cluster whose wal.record.max allows them.")
-    private boolean largeValues;
-
-    @Mixin
-    private ConfigurationOptions configuration;
-
-    @Option(names = "--durability", scope = ScopeType.INHERIT, paramLabel = "LEVEL",
-        description = "Durability of acknowledged writes: os, group or interval (see cairn profile explain durability).")
-    private String durability;
-
-    @Option(names = "--timeout", scope = ScopeType.INHERIT, paramLabel = "DURATION", defaultValue = "30s", converter = DurationNs.class,
-        description = "How long to wait for an answer (default: ${DEFAULT-VALUE}).")
-    private long timeoutNs;
+    @Option(names = "--table", scope = ScopeType.INHERIT, paramLabel = "NAME",
+        description = "A named table instead of the default one. put, incr and load create it.")
+    private String table;
 
     @Option(names = "--escaped", scope = ScopeType.INHERIT,
         description = "Keys and values, given and printed, in the notation of batch: \\t, \\n, \\\\ and \\xNN.")
     private boolean escaped;
 
-    /** Reads a duration in Aeron's notation. */
+    /** Reads a duration as the configuration does. */
     static final class DurationNs implements ITypeConverter<Long> {
         @Override
         public Long convert(final String value) {
             try {
-                final long durationNs = SystemUtil.parseDuration("timeout", value);
+                final long durationNs = ValueType.DURATION.parseLong(value);
                 if (durationNs <= 0) {
                     throw new TypeConversionException("'" + value + "' is not above zero");
                 }
@@ -94,45 +70,29 @@ final class KvGroup {
     }
 
     private KvTarget open(final KvNode.Purpose purpose, final boolean isNamed) {
-        if (cluster != null) {
-            return openCluster(purpose, isNamed);
-        }
-        if (dataDir == null) {
-            throw refused("name the data directory with --data-dir, or a cluster with --cluster");
-        }
-        connection.refuseIfGiven(subcommand());
-        final String remote = clusterId != null ? "--cluster-id" : readFrom != null ? "--read-from" : largeValues ? "--large-values" : null;
-        if (remote != null) {
-            throw refused(remote + " is for a cluster: name it with --cluster");
-        }
-        if (durability != null) {
-            configuration.values.put("durability", durability);
-        }
-        return KvNode.open(dataDir, configuration, timeoutNs, purpose, root.console());
+        return store.open(subcommand(), root.console(), purpose, isNamed);
     }
 
-    private KvTarget openCluster(final KvNode.Purpose purpose, final boolean isNamed) {
-        final String local = dataDir != null ? "--data-dir" : durability != null ? "--durability" : configuration.firstGiven();
-        if (local != null) {
-            throw refused(local + " is for a directory that this process opens: leave it out with --cluster");
+    /** @param creates true to create the table if it is missing. */
+    private int tableId(final KvTarget node, final boolean creates) {
+        if (table == null) {
+            return KeyValueCommands.DEFAULT_TABLE;
         }
-        long id = 0;
-        if (clusterId != null) {
-            try {
-                id = Long.parseUnsignedLong(clusterId, 16);
-            } catch (final NumberFormatException ex) {
-                throw refused("--cluster-id=" + clusterId + " is not a number of up to 16 hexadecimal digits");
-            }
+        try (KeyValueStore tables = node.keyValueStore()) {
+            return (creates ? tables.createTable(table) : tables.table(table)).id();
+        } catch (final KeyValueException ex) {
+            throw ex.status() == ApplyStatus.UNKNOWN_TABLE ? new CliFailure("no such table: " + table + "; 'cairn kv tables' lists them") : ex;
         }
-        if (purpose == KvNode.Purpose.WRITE && readFrom != null && readFrom != ReadFrom.LEADER) {
-            throw refused("--read-from=" + readFrom + " is for get and scan: only the leader takes this command");
-        }
-        final CairnClientContext context = connection.context(cluster).clusterId(id).readFrom(readFrom == null ? ReadFrom.LEADER : readFrom);
-        return KvCluster.open(context, timeoutNs, largeValues, purpose == KvNode.Purpose.WRITE, isNamed, root.console());
     }
 
-    private KvCommands commands(final KvTarget node) {
-        return new KvCommands(node, root.console(), new KvCommands.Format(root.isJson(), escaped));
+    private void refuseTable(final String reason) {
+        if (table != null) {
+            throw refused(reason + ": it takes no --table");
+        }
+    }
+
+    private KvCommands commands(final KvTarget node, final boolean createsTable) {
+        return new KvCommands(node, tableId(node, createsTable), root.console(), new KvCommands.Format(root.isJson(), escaped));
     }
 
     private ParameterException refused(final String message) {
@@ -146,23 +106,24 @@ final class KvGroup {
     @Command(name = "put", description = "Sets a key.")
     void put(
         @Parameters(paramLabel = "KEY", description = "1 to 32,768 bytes.") final String key,
-        @Parameters(paramLabel = "VALUE", description = "Any bytes; may be empty.") final String value) {
+        @Parameters(paramLabel = "VALUE", description = "Any bytes; may be empty.") final String value,
+        @Mixin final TtlOption ttl) {
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node).put(key, value);
+            commands(node, true).put(key, value, ttl.ms());
         }
     }
 
     @Command(name = "get", description = "Prints the value of a key and a newline; exit code 1 if the key does not exist.")
     void get(@Parameters(paramLabel = "KEY") final String key) {
         try (KvTarget node = open(KvNode.Purpose.READ)) {
-            commands(node).get(key);
+            commands(node, false).get(key);
         }
     }
 
     @Command(name = "delete", aliases = "del", description = "Deletes a key if it exists.")
     void delete(@Parameters(paramLabel = "KEY") final String key) {
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node).delete(key);
+            commands(node, false).delete(key);
         }
     }
 
@@ -175,7 +136,7 @@ final class KvGroup {
             throw refused("--limit=" + limit + " is out of bounds; it takes rows from 1");
         }
         try (KvTarget node = open(KvNode.Purpose.READ)) {
-            commands(node).scan(prefix == null ? "" : prefix, limit == null ? Long.MAX_VALUE : limit, reverse);
+            commands(node, false).scan(prefix == null ? "" : prefix, limit == null ? Long.MAX_VALUE : limit, reverse);
         }
     }
 
@@ -185,7 +146,7 @@ final class KvGroup {
         @Parameters(paramLabel = "N", arity = "0..1", defaultValue = "1", description = "What to add (default: ${DEFAULT-VALUE}).")
         final long delta) {
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node).increment(key, delta);
+            commands(node, true).increment(key, delta);
         }
     }
 
@@ -193,9 +154,10 @@ final class KvGroup {
     void cas(
         @Parameters(paramLabel = "KEY") final String key,
         @Parameters(paramLabel = "OLD") final String expected,
-        @Parameters(paramLabel = "NEW") final String value) {
+        @Parameters(paramLabel = "NEW") final String value,
+        @Mixin final TtlOption ttl) {
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node).compareAndSet(key, expected, value);
+            commands(node, false).compareAndSet(key, expected, value, ttl.ms());
         }
     }
 
@@ -220,6 +182,7 @@ final class KvGroup {
         @Option(names = "--serial", paramLabel = "N",
             description = "Sequence number of the first write command (default: the one after the last applied).") final Long serial,
         @Mixin final LineInput input) {
+        refuseTable("batch works on the default table");
         if (window < 1 || window > KvBatch.WINDOW_MAX) {
             throw refused("--window=" + window + " is out of bounds; it takes 1 to " + KvBatch.WINDOW_MAX);
         }
@@ -257,7 +220,8 @@ final class KvGroup {
         @Option(names = "--cells", paramLabel = "WHAT", description = "Parse lines as spreadsheet cells, quoted where needed and separated by tab, "
             + "comma or semicolon; none: quotes are part of keys and values.") final Cells.Separator cells,
         @Option(names = "--skip", paramLabel = "N", defaultValue = "0", description = "Skip the first N lines, such as a header.")
-        final long skip) {
+        final long skip,
+        @Mixin final TtlOption ttl) {
         if (escaped && cells != null) {
             throw refused("--cells is for the lines of a spreadsheet, --escaped for those that Cairn writes: leave one of them out");
         }
@@ -266,7 +230,7 @@ final class KvGroup {
         }
         final KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.Form(input, escaped, cells, skip));
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            load.run(node);
+            load.run(node, tableId(node, true), ttl.ms());
         } finally {
             load.close();
         }
@@ -274,8 +238,20 @@ final class KvGroup {
 
     @Command(name = "digest", description = "Prints the digest of the content, independent of how it is stored, and its log index.")
     void digest(@Option(names = "--all", description = "Include sessions and the cluster configuration.") final boolean all) {
+        refuseTable("digest covers all tables");
         try (KvTarget node = open(KvNode.Purpose.READ)) {
-            commands(node).digest(all);
+            commands(node, false).digest(all);
+        }
+    }
+
+    @Command(name = "tables", description = "Prints the names of the tables, one per line.")
+    void tables() {
+        refuseTable("tables lists all tables");
+        try (KvTarget node = open(KvNode.Purpose.READ); KeyValueStore tables = node.keyValueStore()) {
+            final List<String> names = tables.tableNames();
+            final Json json = new Json().object().array("tables");
+            names.forEach(json::add);
+            root.console().answer(root.isJson() ? json.endArray().endObject().toString() : String.join(System.lineSeparator(), names));
         }
     }
 }

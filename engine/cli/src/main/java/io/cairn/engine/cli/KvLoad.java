@@ -4,7 +4,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ApplyStatus;
-import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.Bytes;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -54,8 +54,13 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private final long fileBytes;
     private final UnsafeBuffer line = new UnsafeBuffer(new byte[0]);
     private final UnsafeBuffer field = new UnsafeBuffer(new byte[0]);
+    private final Bytes keyBytes = new Bytes();
+    private final Bytes valueBytes = new Bytes();
+    private final HeaderLines header = new HeaderLines();
     private long[] lineNumbers = new long[1 << 13];
     private long[] correlationIds = new long[1 << 13];
+    private int tableId;
+    private long ttlMs;
     private long sent;
     private long answered;
     private long acked;
@@ -105,7 +110,10 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         fileBytes = bytes;
     }
 
-    void run(final KvTarget node) {
+    /** @param timeToLiveMs 0 for none. */
+    void run(final KvTarget node, final int table, final long timeToLiveMs) {
+        tableId = table;
+        ttlMs = timeToLiveMs;
         startNs = System.nanoTime();
         progressNs = startNs;
         final int valueBytesMax = node.valueBytesMax();
@@ -157,7 +165,8 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
 
     private void remark() {
         if (form.input().isText()) {
-            doubts.remarks(form.skip() == 0 ? firstPair : null).forEach(remark -> console.err().println("cairn: warning: " + name + ": " + remark));
+            doubts.remarks(form.skip() == 0 ? firstPair : null, form.escaped() ? new HeaderLines() : header)
+                .forEach(remark -> console.err().println("cairn: warning: " + name + ": " + remark));
         }
     }
 
@@ -267,8 +276,9 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         if (problem != ApplyStatus.OK || valueLength > valueBytesMax) {
             return problem != ApplyStatus.OK ? problem : ApplyStatus.VALUE_TOO_LONG;
         }
+        header.add(lines.number(), keyBytes.wrap(key, keyOffset, keyLength), valueBytes.wrap(value, valueOffset, valueLength));
         while (refusal == 0) {
-            final long correlationId = client.put(KeyValueCommands.DEFAULT_TABLE, key, keyOffset, keyLength, value, valueOffset, valueLength);
+            final long correlationId = client.put(tableId, keyBytes, valueBytes, ttlMs);
             if (correlationId >= 0) {
                 sent(lines.number(), correlationId);
                 if (sent % POLL_INTERVAL == 0) {

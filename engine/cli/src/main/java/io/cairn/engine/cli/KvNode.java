@@ -3,6 +3,7 @@ package io.cairn.engine.cli;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.embedded.EmbeddedClient;
@@ -10,8 +11,9 @@ import io.cairn.engine.node.storage.MachineIdentity;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.node.storage.RestoreMarker;
 import io.cairn.engine.node.storage.StateFactory;
+import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ScanCursor;
 import io.cairn.fsm.ScanRange;
@@ -144,17 +146,27 @@ final class KvNode implements KvTarget {
     }
 
     @Override
+    public KeyValueStore keyValueStore() {
+        return engine.keyValueStore();
+    }
+
+    @Override
+    public Version version() {
+        return new ViewVersion(engine.readView());
+    }
+
+    @Override
     public EmbeddedClient newSessionClient(final String name) {
         return engine.newSessionClient(name);
     }
 
     @Override
-    public long scan(final byte[] prefix, final boolean reverse, final Rows rows) {
+    public long scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
         final ScanRange range = new ScanRange().reverse(reverse);
         range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
         final Bytes bytes = new Bytes();
         try (ReadView view = engine.readView()) {
-            final ScanCursor cursor = view.scan(KeyValueCommands.DEFAULT_TABLE, range);
+            final ScanCursor cursor = view.scan(tableId, range);
             boolean isOn = cursor.next();
             while (isOn) {
                 final byte[] value = new byte[cursor.valueLength()];

@@ -2,7 +2,9 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.versions.Version;
 import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 
@@ -25,11 +27,17 @@ interface KvTarget extends AutoCloseable {
     /** @return a client for the command; closed by whoever asked. */
     AsyncKeyValue newClient();
 
+    /** @return a store; closed by whoever asked. */
+    KeyValueStore keyValueStore();
+
+    /** @return one state that has every write acknowledged before; closed by whoever asked. */
+    Version version();
+
     /** @return a client within the session of that name. */
     EmbeddedClient newSessionClient(String name);
 
     /** Every row whose key begins like that, in the order of keys. @return the index that they are of. */
-    long scan(byte[] prefix, boolean reverse, Rows rows);
+    long scan(int tableId, byte[] prefix, boolean reverse, Rows rows);
 
     /** @return digest of everything that was acknowledged before. */
     StorageEngine.Digest digest(boolean all);

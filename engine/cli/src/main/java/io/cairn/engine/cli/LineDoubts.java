@@ -158,9 +158,10 @@ final class LineDoubts {
      * What was stored as it stands, and may not have been meant so.
      *
      * @param firstKey   of the load, with its value, or null.
+     * @param header     has seen the first lines.
      * @return sentences, each with the way out.
      */
-    List<String> remarks(final String firstKey) {
+    List<String> remarks(final String firstKey, final HeaderLines header) {
         final List<String> remarks = new ArrayList<>();
         if (foreignLine > 0) {
             remarks.add("line " + foreignLine +
@@ -170,10 +171,15 @@ final class LineDoubts {
             remarks.add("line " + lines.firstReturn() + " ends with a carriage return, which was kept as data (" + lines.returnsCount() +
                 " of all lines do, the others not); to strip it, use --line-ends=crlf");
         }
-        if (title != null && !isBinary && mayBeSheet) {
+        final int headerCount = isBinary ? 0 : header.count();
+        if (headerCount > 1) {
+            remarks.add(header.remark());
+        } else if (title != null && !isBinary && mayBeSheet) {
             remarks.add("the first line has no tab and the next ones have: '" + title + "' was loaded as a key; if it is a title, use --skip=1");
         } else if (firstKey != null && "key\\tvalue".equals(firstKey.toLowerCase(Locale.ROOT))) {
             remarks.add("the first line was loaded as a key, '" + firstKey.replace("\\t", " ") + "'; if it is a header, use --skip=1");
+        } else if (headerCount == 1) {
+            remarks.add(header.remark());
         }
         return remarks;
     }

@@ -1,0 +1,86 @@
+package io.cairn.engine.cli;
+
+import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.client.ReadFrom;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ScopeType;
+
+import java.nio.file.Path;
+
+/** The options that name a data directory or a cluster, for the commands that read and write its keys. */
+final class StoreOptions {
+    @Option(names = "--data-dir", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Data directory.")
+    private Path dataDir;
+
+    @Option(names = "--cluster", scope = ScopeType.INHERIT, paramLabel = "HOST:PORT,...",
+        description = "Some or all cluster members, with the addresses they were started with.")
+    private String cluster;
+
+    @Mixin
+    private ConnectionOptions connection;
+
+    @Option(names = "--cluster-id", scope = ScopeType.INHERIT, paramLabel = "HEX", description = "Fail unless the cluster has this id.")
+    private String clusterId;
+
+    @Option(names = "--read-from", scope = ScopeType.INHERIT, paramLabel = "WHO",
+        description = "Which member serves reads: leader (the default), any (also linearizable), or local (one member's applied state, possibly "
+            + "stale).")
+    private ReadFrom readFrom;
+
+    @Option(names = "--large-values", scope = ScopeType.INHERIT,
+        description = "Uses buffers for values of 2 to 8 MiB with a cluster whose wal.record.max allows them.")
+    private boolean largeValues;
+
+    @Mixin
+    private ConfigurationOptions configuration;
+
+    @Option(names = "--durability", scope = ScopeType.INHERIT, paramLabel = "LEVEL",
+        description = "Durability of acknowledged writes: os, group or interval (see cairn profile explain durability).")
+    private String durability;
+
+    @Option(names = "--timeout", scope = ScopeType.INHERIT, paramLabel = "DURATION", defaultValue = "30s", converter = KvGroup.DurationNs.class,
+        description = "How long to wait for an answer (default: ${DEFAULT-VALUE}).")
+    private long timeoutNs;
+
+    /** @param isNamed true if the command resumes a named session. */
+    KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
+        if (cluster != null) {
+            return openCluster(command, console, purpose, isNamed);
+        }
+        if (dataDir == null) {
+            throw new ParameterException(command, "name the data directory with --data-dir, or a cluster with --cluster");
+        }
+        connection.refuseIfGiven(command);
+        final String remote = clusterId != null ? "--cluster-id" : readFrom != null ? "--read-from" : largeValues ? "--large-values" : null;
+        if (remote != null) {
+            throw new ParameterException(command, remote + " is for a cluster: name it with --cluster");
+        }
+        if (durability != null) {
+            configuration.values.put("durability", durability);
+        }
+        return KvNode.open(dataDir, configuration, timeoutNs, purpose, console);
+    }
+
+    private KvTarget openCluster(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
+        final String local = dataDir != null ? "--data-dir" : durability != null ? "--durability" : configuration.firstGiven();
+        if (local != null) {
+            throw new ParameterException(command, local + " is for a directory that this process opens: leave it out with --cluster");
+        }
+        long id = 0;
+        if (clusterId != null) {
+            try {
+                id = Long.parseUnsignedLong(clusterId, 16);
+            } catch (final NumberFormatException ex) {
+                throw new ParameterException(command, "--cluster-id=" + clusterId + " is not a number of up to 16 hexadecimal digits");
+            }
+        }
+        if (purpose == KvNode.Purpose.WRITE && readFrom != null && readFrom != ReadFrom.LEADER) {
+            throw new ParameterException(command, "--read-from=" + readFrom + " is for get and scan: only the leader takes this command");
+        }
+        final CairnClientContext context = connection.context(cluster).clusterId(id).readFrom(readFrom == null ? ReadFrom.LEADER : readFrom);
+        return KvCluster.open(context, timeoutNs, largeValues, purpose == KvNode.Purpose.WRITE, isNamed, console);
+    }
+}

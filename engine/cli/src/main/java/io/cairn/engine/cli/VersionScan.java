@@ -1,0 +1,72 @@
+package io.cairn.engine.cli;
+
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.versions.Version;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Bytes;
+import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.ScanRange;
+import org.agrona.ExpandableArrayBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/** Reads the tables and rows of one pinned state, a page at a time. */
+final class VersionScan {
+    private VersionScan() {
+    }
+
+    static byte[] listTablesQuery() {
+        final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
+        final int length = new KeyValueCommands().encodeListTables(query, 0, 0);
+        return Arrays.copyOf(query.byteArray(), length);
+    }
+
+    /** @return the ids by name, the default table first and the others in the order of their creation. */
+    static Map<String, Integer> tables(final Version version) {
+        final KeyValueReplies reply = ask(version, listTablesQuery());
+        if (reply.hasMore()) {
+            throw new KeyValueException(ApplyStatus.REPLY_TOO_LONG);
+        }
+        final Map<String, Integer> tables = new LinkedHashMap<>();
+        while (reply.nextRow()) {
+            tables.put(new String(reply.rowKey(new Bytes()).toArray(), StandardCharsets.US_ASCII), reply.rowTableId());
+        }
+        return tables;
+    }
+
+    /**
+     * @param range is moved on from page to page.
+     * @param rows  returns false to stop.
+     */
+    static void rows(final Version version, final int tableId, final ScanRange range, final Predicate<Row> rows) {
+        final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
+        final Bytes field = new Bytes();
+        KeyValueReplies page;
+        do {
+            final int length = new KeyValueCommands().encodeScan(query, 0, tableId, range);
+            page = ask(version, Arrays.copyOf(query.byteArray(), length));
+            while (page.nextRow()) {
+                final byte[] key = page.rowKey(field).toArray();
+                if (!rows.test(new Row(key, page.rowValue(field).toArray(), page.rowExpiryMs()))) {
+                    return;
+                }
+                range.startAfter().wrap(new UnsafeBuffer(key), 0, key.length);
+            }
+        } while (page.hasMore());
+    }
+
+    private static KeyValueReplies ask(final Version version, final byte[] query) {
+        final Version.Answer answer = version.query(query);
+        if (answer.status() != ApplyStatus.OK) {
+            throw new KeyValueException(answer.status());
+        }
+        return new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity());
+    }
+}
