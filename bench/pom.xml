@@ -126,6 +126,12 @@
       <artifactId>rocksdbjni</artifactId>
     </dependency>
     <dependency>
+      <!-- ApiTest loads the binder. -->
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>cairn-kafka-streams</artifactId>
     </dependency>

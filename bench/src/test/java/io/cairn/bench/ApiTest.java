@@ -38,6 +38,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench");
     private static final String LAST_RELEASE = "api-ac0424c9.txt";
+    /** Added since the last release. */
+    private static final Set<String> NEW_PACKAGES = Set.of("io.cairn.engine.micrometer");
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
@@ -173,7 +175,8 @@ final class ApiTest {
 
     @Test
     void shouldGuardEveryPromisedPackage() throws IOException {
-        assertEquals(packages(), released(LAST_RELEASE).keySet().stream().map(ApiTest::packageOf).collect(Collectors.toSet()));
+        final Stream<String> guarded = released(LAST_RELEASE).keySet().stream().map(ApiTest::packageOf);
+        assertEquals(packages(), Stream.concat(guarded, NEW_PACKAGES.stream()).collect(Collectors.toSet()));
     }
 
     static class Before {

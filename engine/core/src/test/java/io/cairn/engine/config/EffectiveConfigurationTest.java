@@ -132,7 +132,10 @@ class EffectiveConfigurationTest {
         final Path file = file("wal.segment.sise=64m");
         assertEquals("file " + file + ": unknown key 'wal.segment.sise' (did you mean wal.segment.size?)", refusal(builder().file(file)));
         system.setProperty("cairn.retain", "3");
-        assertEquals("system property cairn.retain: unknown key 'retain' (did you mean snapshot.retain?)", refusal(builder()));
+        assertEquals(List.of("the system property cairn.retain is not a key of Cairn, and is ignored (did you mean snapshot.retain?)"),
+            builder().conclude().ignoredProperties());
+        system.setProperty("cairn.snapshot.retian", "3");
+        assertEquals("system property cairn.snapshot.retian: unknown key 'snapshot.retian' (did you mean snapshot.retain?)", refusal(builder()));
         system.clear();
         assertEquals("code: unknown key 'xyzzyxyzzy'", refusal(builder().set("xyzzyxyzzy", "1")));
         assertEquals("unknown profile 'low-latancy' (did you mean low-latency?); shipped are balanced, low-latency, throughput, durable, small",
@@ -148,7 +151,7 @@ class EffectiveConfigurationTest {
         "wal.segment.size | '' | is not a size such as 64k, 16m or 1g",
         "wal.segment.size | -64m | is not a size such as 64k, 16m or 1g",
         "wal.segment.size | 99999999999g | is not a size such as 64k, 16m or 1g",
-        "durability.interval | 10 min | is not a duration such as 500us, 10ms or 30s",
+        "durability.interval | 10 weeks | is not a duration such as 500us, 10ms or 30s",
         "durability.interval | s | is not a duration such as 500us, 10ms or 30s",
         "durability.interval | 10 | is out of bounds; it takes 100us to 60s",
         "scrub.interval | 1ms | is out of bounds; it takes 1s to 10000000s, 0 = off",
