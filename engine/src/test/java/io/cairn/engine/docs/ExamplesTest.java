@@ -88,7 +88,9 @@ final class ExamplesTest {
         final String java = System.getProperty("java.home");
         builder.environment().put("JAVA_HOME", java);
         builder.environment().merge("PATH", java + "/bin", (path, bin) -> bin + ":" + path);
-        builder.environment().merge("MAVEN_OPTS", "-Dmaven.repo.local=" + dir.resolve("repository"), (given, ours) -> given + " " + ours);
+        // If MAVEN_OPTS is exported, mvn has added this project's collector to it, and a JVM takes only one.
+        builder.environment().merge("MAVEN_OPTS", "-Dmaven.repo.local=" + dir.resolve("repository"),
+            (given, ours) -> given.replaceAll("-XX:\\+Use\\w+GC", "") + " " + ours);
         // Short runs: what a compiler does for long ones would take most of the time.
         builder.environment().put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
         builder.environment().put("SERVER_PORT", "0");
