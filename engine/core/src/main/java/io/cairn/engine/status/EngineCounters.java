@@ -169,9 +169,6 @@ public final class EngineCounters implements AutoCloseable {
     }
 
     /**
-     * Unmap. The file stays, so that the last values and the errors of a node that stopped can be read. May be called twice.
-     */
-    /**
      * Reads all counters. Not after {@link #close}.
      *
      * @return a copy.
@@ -180,6 +177,9 @@ public final class EngineCounters implements AutoCloseable {
         return new NodeStatus(CounterSample.all(reader()), HistogramSample.all(reader()));
     }
 
+    /**
+     * Unmap. The file stays, so that the last values and the errors of a node that stopped can be read. May be called twice.
+     */
     @Override
     public void close() {
         if (!isClosed) {
