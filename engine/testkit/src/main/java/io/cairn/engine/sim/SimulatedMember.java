@@ -274,7 +274,7 @@ final class SimulatedMember {
 
     /** Once in a run, and only while it has a fallback: without one, a single node does not survive damage to its snapshot. */
     private void damageNewestSnapshot() {
-        if (!isDamaged && random.nextInt(3) == 0 && snapshots.hasFallback(disk, firstIndex) &&
+        if (!isDamaged && random.nextInt(3) == 0 && snapshots.hasFallback(disk, StoredLog.firstIndex(disk, DATA.resolve("wal"))) &&
             new PageDamage(disk, SNAPSHOTS, random, coverage).flipOneOfTheNewestChain()) {
             onDamaged();
             coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);
