@@ -84,13 +84,14 @@ public final class PageCache {
     }
 
     /**
-     * Lets a thread that misses a page poll a fast device instead of sleeping, which shortens the miss and takes otherwise idle processor time.
+     * Does nothing.
      *
-     * @param value for the arenas that are made afterwards; false by default.
+     * @param value ignored.
      * @return this.
+     * @deprecated a thread that misses a page always sleeps until it is read.
      */
+    @Deprecated
     public PageCache pollReads(final boolean value) {
-        pool.pollReads(value);
         return this;
     }
 

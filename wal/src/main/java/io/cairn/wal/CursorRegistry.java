@@ -40,16 +40,6 @@ final class CursorRegistry {
         return false;
     }
 
-    boolean isAnyAtOrBefore(final Segment segment) {
-        for (final LogCursor cursor : cursors) {
-            final Segment pinned = cursor.pinned();
-            if (pinned != null && pinned.baseIndex() <= segment.baseIndex()) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /**
      * Does any cursor hold a segment and stand at or above an index?
      */

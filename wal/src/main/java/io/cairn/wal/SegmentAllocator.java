@@ -54,7 +54,6 @@ public final class SegmentAllocator implements Agent {
     private final PreTouch preTouch;
     private final PreparationPace pace;
     private final SegmentFactory factory;
-    private final SegmentEviction eviction;
     private LogAppender appender;
     private LongSupplier logBytes = () -> 0;
     private long parkedAtIndex;
@@ -91,7 +90,6 @@ public final class SegmentAllocator implements Agent {
         preTouch = new PreTouch(context, cursors);
         pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree);
         factory = new SegmentFactory(context, clusterId, metadata, health, pace, diskBytes, () -> diskFull = true);
-        eviction = new SegmentEviction(storageIo, cursors);
     }
 
     /** Called when recovery is over. */
@@ -304,7 +302,6 @@ public final class SegmentAllocator implements Agent {
         if (!sizing.isOversized(readyLengthMax) || !ready.remove(longest)) {
             return 1;
         }
-        eviction.onRetired(longest);
         pool.add(SpareFile.of(longest));
         return 1 + prepareOne(false);
     }
@@ -418,7 +415,6 @@ public final class SegmentAllocator implements Agent {
             isTrimmed = false;
         }
         for (Segment segment = retired.poll(); segment != null; segment = retired.poll()) {
-            eviction.onRetired(segment);
             waitingCycles = 0;
             waiting.add(segment);
         }
@@ -491,7 +487,6 @@ public final class SegmentAllocator implements Agent {
             return 0;
         }
         measure();
-        eviction.evictOld();
         final int length = sizing.nextLength();
         final boolean isUntouched = factory.canCreateUntouched() && (isSparingMemory || !sizing.isFast());
         SpareFile spare = isUntouched ? null : pollSuitable();
@@ -508,9 +503,6 @@ public final class SegmentAllocator implements Agent {
         exhausted = false;
         readyLengthMax = Math.max(readyLengthMax, segment.length());
         ready.add(segment);
-        if (factory.recyclesWithoutReading()) {
-            eviction.onPrepared(segment);
-        }
         return 1;
     }
 

@@ -70,11 +70,6 @@ final class SegmentFactory {
         suitsLargeFolios = context.acknowledgesUnforced() || context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 
-    /** Whether a segment can be recycled cheaply after its pages have left the system's cache. */
-    boolean recyclesWithoutReading() {
-        return suitsLargeFolios;
-    }
-
     /** Whether a new segment can do without any of its pages until the appender is near. */
     boolean canCreateUntouched() {
         return PreTouch.isEnabled(context) && context.acknowledgesUnforced();

@@ -51,16 +51,6 @@ final class ConstrainedJvmTest {
         assertTrue(number(results, "cacheKib") < 20 << 10, results::toString);
     }
 
-    /** The same for the descriptor of polled reads. Every run checks that no file stays open. */
-    @Test
-    void shouldLeakNoDescriptorWhenTheStackOverflowsInAMiss() throws IOException, InterruptedException {
-        final Properties results = run(THIS_JDK, "stack-overflows", 10_000, "-Xmx256m", "-Dcairn.state.cache.size=1m",
-            "-XX:-TieredCompilation", "-Xbatch", "-XX:CompileThreshold=2000", "-XX:CompileCommand=quiet",
-            "-XX:CompileCommand=compileonly,io.cairn.wal.io.Poll*::*", "-XX:CompileCommand=compileonly,java.*::*",
-            "-XX:CompileCommand=compileonly,org.agrona.*::*", "-XX:CompileCommand=exclude,io.cairn.*::release");
-        assertTrue(number(results, "overflows") > 100, results::toString);
-    }
-
     @Test
     void shouldHoldAStateLargerThanDirectMemoryWithoutNativeCode() throws IOException, InterruptedException {
         final Path unusable = Files.createFile(dir.resolve("file")).resolve("directory");

@@ -38,7 +38,6 @@ public final class BTree {
     private final TreeShape shape;
     private final TreeReader reader;
     private final KeyBuffer key;
-    private final LeafSearch search;
     private final KeyBuffer endKey;
     private final PendingValue pending;
     private int cataloguedRoot;
@@ -55,9 +54,8 @@ public final class BTree {
         editor = arena.editor();
         path = new TreePath(arena);
         shape = new TreeShape(arena, path, root);
-        reader = new TreeReader(arena, root, true);
+        reader = new TreeReader(arena, root);
         key = new KeyBuffer(arena);
-        search = new LeafSearch(arena, true);
         endKey = new KeyBuffer(arena);
         pending = new PendingValue(arena);
         root.pageId = rootPageId;
@@ -492,8 +490,7 @@ public final class BTree {
             }
         }
 
-        final long leaf = path.descend(root.pageId, key);
-        return search.search(leaf, path.pageIds[path.leafDepth], key);
+        return SlottedPage.search(path.descend(root.pageId, key), 0, key);
     }
 
     private void checkValue(final DirectBuffer valueBuffer, final int valueOffset, final int valueLength) {

@@ -36,7 +36,7 @@ public final class ChangedRanges {
      */
     public ChangedRanges(final Tables tables) {
         arena = tables.arena();
-        catalog = new TreeReader(arena, catalogRoot, false);
+        catalog = new TreeReader(arena, catalogRoot);
         key = new KeyBuffer(arena);
     }
 

@@ -11,11 +11,9 @@ final class ExtentMemory implements PageMemory {
     private final int extentShift;
     private final int extentMask;
     private final int pageShift;
-    private final int pagesMax;
 
     ExtentMemory(final ExtentSource source, final int pageSize, final int extentPages, final int pagesMax) {
         this.source = source;
-        this.pagesMax = pagesMax;
         pageShift = Integer.numberOfTrailingZeros(pageSize);
         extentShift = Integer.numberOfTrailingZeros(extentPages);
         extentMask = extentPages - 1;
@@ -25,11 +23,6 @@ final class ExtentMemory implements PageMemory {
     @Override
     public boolean evicts() {
         return false;
-    }
-
-    @Override
-    public int residentPagesMax() {
-        return pagesMax;
     }
 
     @Override

@@ -88,9 +88,9 @@ final class KeyBuffer {
         return Long.reverseBytes(UnsafeApi.getLong(bytes, Bytes.ARRAY_BASE + prefix));
     }
 
-    /** @return the last eight bytes, or all and what follows them where there are fewer. */
-    long lastBytes() {
-        return UnsafeApi.getLong(bytes, Bytes.ARRAY_BASE + Math.max(0, length - Long.BYTES));
+    /** @return a hash of the first and the last eight bytes, which tells most keys of one batch apart. */
+    long hash() {
+        return firstHead ^ Long.rotateLeft(UnsafeApi.getLong(bytes, Bytes.ARRAY_BASE + Math.max(0, length - Long.BYTES)), 29);
     }
 
     boolean startsWith(final long prefixAddress, final int prefixLength) {

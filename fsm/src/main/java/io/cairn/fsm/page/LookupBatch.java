@@ -168,7 +168,7 @@ public final class LookupBatch {
 
     /** As {@link #takeRoute}, but leaves the route for a put of the same key. */
     long peekRoute(final KeyBuffer key) {
-        final long hash = LeafHints.hash(key);
+        final long hash = key.hash();
         for (int i = nextRoute; i < routeCount; i++) {
             if (hashes[i] == hash) {
                 nextRoute = i;
@@ -310,7 +310,7 @@ public final class LookupBatch {
     private void touchEntries() {
         int siblingCount = 0;
         for (int i = 0; i < count; i++) {
-            hashes[i] = LeafHints.hash(keys[i]);
+            hashes[i] = keys[i].hash();
             if (pages[i] != 0) {
                 final int index = SlottedPage.probableIndex(pages[i], keys[i], pageSize);
                 routes[i] |= index;

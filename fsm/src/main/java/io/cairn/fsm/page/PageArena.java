@@ -45,7 +45,6 @@ public final class PageArena implements AutoCloseable {
     private final int pageSize;
     private final int pagesMax;
     private final PageLists lists;
-    private final LeafHints hints;
     private final Epochs epochs = new Epochs();
     private final PageReclaimer reclaimer;
     private final PageEditor editor;
@@ -107,7 +106,6 @@ public final class PageArena implements AutoCloseable {
         extentMask = extentPages - 1;
         pagesCeiling = pagesMax;
         lists = new PageLists(extentShift);
-        hints = new LeafHints(Math.min(pagesMax, memory.residentPagesMax()), extentShift, Integer.numberOfTrailingZeros(pageSize));
         reclaimer = new PageReclaimer(lists, epochs);
         editor = new PageEditor(pageSize);
         publishAvailable();
@@ -234,7 +232,7 @@ public final class PageArena implements AutoCloseable {
             throw new PageStateException("the image has " + imagePageCount + " pages, the arena takes " + pagesMax + ": raise state.memory.max");
         }
         while (backedPages < imagePageCount) {
-            if (!addExtent(evicts)) {
+            if (!addExtent()) {
                 throw new PageStateException("no memory for an image of " + imagePageCount + " pages of " + pageSize +
                     " bytes: give the machine, or its container, more");
             }
@@ -334,10 +332,6 @@ public final class PageArena implements AutoCloseable {
         if (versions != null) {
             versions.beforeChange(pageId);
         }
-    }
-
-    LeafHints hints() {
-        return hints;
     }
 
     PageEditor editor() {
@@ -481,7 +475,7 @@ public final class PageArena implements AutoCloseable {
         if (reclaimer.count() != 0) {
             reclaimSome();
         }
-        if (freeHead == NULL_PAGE && pageCount == backedPages && !addExtent(false)) {
+        if (freeHead == NULL_PAGE && pageCount == backedPages && !addExtent()) {
             while (freeHead == NULL_PAGE && dropStep()) {
                 continue;
             }
@@ -533,7 +527,7 @@ public final class PageArena implements AutoCloseable {
         freePages++;
     }
 
-    private boolean addExtent(final boolean isOnDisk) {
+    private boolean addExtent() {
         if (backedPages >= pagesCeiling) {
             return false;
         }
@@ -544,7 +538,6 @@ public final class PageArena implements AutoCloseable {
             return false;
         }
         lists.addExtent(extent);
-        hints.addExtent(extent, isOnDisk);
         backedPages = (int)Math.min(pagesMax, (long)backedPages + extentMask + 1);
         return true;
     }

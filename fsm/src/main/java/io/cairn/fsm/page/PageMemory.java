@@ -24,8 +24,14 @@ public interface PageMemory extends AutoCloseable {
         return 0;
     }
 
-    /** @return about the most pages that are in memory at once. */
-    int residentPagesMax();
+    /**
+     * @return about the most pages that are in memory at once.
+     * @deprecated the arena no longer calls this.
+     */
+    @Deprecated
+    default int residentPagesMax() {
+        return Integer.MAX_VALUE;
+    }
 
     /** @return true if there may be more pages than fit into memory, so that misses are to be expected. Any thread. */
     default boolean exceedsCache() {

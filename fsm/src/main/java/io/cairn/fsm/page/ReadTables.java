@@ -18,7 +18,7 @@ public final class ReadTables {
 
     ReadTables(final PageArena arena) {
         this.arena = arena;
-        reader = new TreeReader(arena, catalogRoot, false);
+        reader = new TreeReader(arena, catalogRoot);
         cursor = new BTreeCursor(arena, catalogRoot);
     }
 

@@ -14,7 +14,7 @@ public final class ReadTree {
 
     ReadTree(final PageArena arena) {
         this.arena = arena;
-        reader = new TreeReader(arena, root, false);
+        reader = new TreeReader(arena, root);
     }
 
     /** @return number of entries. */

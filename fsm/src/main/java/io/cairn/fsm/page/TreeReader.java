@@ -14,14 +14,12 @@ final class TreeReader {
     private final PageArena arena;
     private final TreeRoot root;
     private final KeyBuffer key;
-    private final LeafSearch search;
     private long leaf;
 
-    TreeReader(final PageArena arena, final TreeRoot root, final boolean learning) {
+    TreeReader(final PageArena arena, final TreeRoot root) {
         this.arena = arena;
         this.root = root;
         key = new KeyBuffer(arena);
-        search = new LeafSearch(arena, learning);
     }
 
     int get(
@@ -98,13 +96,11 @@ final class TreeReader {
         if (route != LookupBatch.NO_ROUTE && follow(rootPageId, route)) {
             return SlottedPage.slot(leaf, LookupBatch.slotAt(route, 0));
         }
-        int pageId = rootPageId;
-        long page = arena.address(pageId);
+        long page = arena.address(rootPageId);
         while (!SlottedPage.isLeaf(page)) {
-            pageId = SlottedPage.child(page, SlottedPage.childIndex(page, key));
-            page = arena.address(pageId);
+            page = arena.address(SlottedPage.child(page, SlottedPage.childIndex(page, key)));
         }
-        final int index = search.search(page, pageId, key);
+        final int index = SlottedPage.search(page, 0, key);
         leaf = page;
         return index >= 0 ? SlottedPage.slot(page, index) : 0;
     }

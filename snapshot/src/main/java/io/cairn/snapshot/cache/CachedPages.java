@@ -55,8 +55,6 @@ public final class CachedPages implements PageMemory, MissTimes {
     private static final long VOID = 2;
     private static final long TRIED = 4;
     private static final int SEQUENCE_SHIFT = 3;
-    /** Sixteen times what the hints of a page take. */
-    private static final int HEAP_BYTES_PER_HINTED_PAGE = 1024;
     private static final int WARM_PAGES = 128;
     private static final int WARM_STEPS = 16_384;
     /** For the JDK's file I/O, and for loading classes at the first miss. */
@@ -91,7 +89,7 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     public CachedPages(final FramePool pool) {
         this.pool = pool;
-        locations = new PageLocations(pool.pageSize, pool.isPolling);
+        locations = new PageLocations(pool.pageSize);
         zeroFrame = pool.register(this);
     }
 
@@ -143,12 +141,6 @@ public final class CachedPages implements PageMemory, MissTimes {
     @Override
     public boolean isDamaged() {
         return locations.isDamaged();
-    }
-
-    @Override
-    public int residentPagesMax() {
-        // The arena keeps leaf hints on the heap for this many pages, which must not crowd out the page tables.
-        return (int)Math.min(Integer.MAX_VALUE, Math.min(pool.capacityFrames(), Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_HINTED_PAGE));
     }
 
     @Override

@@ -52,8 +52,6 @@ public final class FramePool {
     final SpanPool readSpans = new SpanPool(Operation.PAGE_READ);
     final AtomicLong batchedGuards = new AtomicLong();
 
-    volatile boolean isPolling;
-
     private final FrameMemory memory;
     private final List<CachedPages> members = new ArrayList<>();
     private final FreeFrames free = new FreeFrames();
@@ -87,10 +85,6 @@ public final class FramePool {
         capacity = Math.max(8, bytes / pageSize);
         reserve = Math.max(2, Math.min(capacity / 16, RESERVE_FRAMES_MAX));
         probation = new Probation((int)reserve);
-    }
-
-    public void pollReads(final boolean value) {
-        isPolling = value;
     }
 
     public long capacityBytes() {

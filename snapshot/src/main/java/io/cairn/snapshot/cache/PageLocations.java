@@ -48,7 +48,6 @@ public final class PageLocations {
     private static final int PREFETCHES_REMEMBERED = 256;
 
     private final int pageSize;
-    private final boolean isPolling;
     private final List<OpenFile> files = new ArrayList<>();
     private volatile Extent[] extents = new Extent[1];
     /** Empty once all extents of the restored chain are expanded. */
@@ -99,8 +98,7 @@ public final class PageLocations {
         }
     }
 
-    PageLocations(final int pageSize, final boolean isPolling) {
-        this.isPolling = isPolling;
+    PageLocations(final int pageSize) {
         this.pageSize = pageSize;
     }
 
@@ -332,9 +330,7 @@ public final class PageLocations {
             return false;
         }
         final long place = extent.places[pageId & EXTENT_MASK];
-        // Polling opens the file by its name.
-        final boolean mayPoll = findings == null && file.kind != OpenFile.Kind.SCRATCH;
-        final String failure = PageRecord.isValid(place, pageSize) ? readRecord(file.file, place, address, mayPoll) :
+        final String failure = PageRecord.isValid(place, pageSize) ? readRecord(file.file, place, address) :
             "its entry names an unknown encoding or an impossible length";
         if (failure != null && findings != null) {
             findings.add(PageFile.FILE_NAME, PageRecord.position(place), pageId, failure);
@@ -343,14 +339,12 @@ public final class PageLocations {
     }
 
     /** Reads a record to an address. @return what went wrong, or null. */
-    String readRecord(final StorageFile file, final long place, final long address, final boolean mayPoll) {
+    String readRecord(final StorageFile file, final long place, final long address) {
         final long position = PageRecord.position(place);
         final int length = PageRecord.length(place);
         final ByteBuffer buffer = FrameBuffer.wrap(address, length);
         try {
-            // Polling yields, which would put a virtual thread and its open guard at the end of the scheduler's queue.
-            final boolean isPolled = isPolling && mayPoll && !VirtualThreads.isCurrent() && file.tryReadPolling(position, buffer);
-            return isPolled || file.read(position, buffer) == length ? null : "the file ends before the page";
+            return file.read(position, buffer) == length ? null : "the file ends before the page";
         } catch (final StorageException ex) {
             return ex.getMessage();
         }

@@ -77,7 +77,7 @@ final class ScratchCopy implements AutoCloseable {
     private int read(final OpenFile file, final int pageId, final int offset) {
         final long place = locations.placeOf(pageId);
         final long address = BufferUtil.address(buffer) + offset;
-        if (PageRecord.isValid(place, pageSize) && locations.readRecord(file.file, place, address, false) == null &&
+        if (PageRecord.isValid(place, pageSize) && locations.readRecord(file.file, place, address) == null &&
             Checksums.of(address, PageRecord.length(place)) == locations.checksumOf(pageId)) {
             sliced.addInt(pageId);
             return PageRecord.length(place);

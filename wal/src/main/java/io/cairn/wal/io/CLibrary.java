@@ -25,9 +25,6 @@ final class CLibrary {
     private final Function munmap = function("munmap", Type.SINT, Type.POINTER, Type.UINT64);
     private final Function madvise = function("madvise", Type.SINT, Type.POINTER, Type.UINT64, Type.SINT);
     private final Function fadvise = function("posix_fadvise", Type.SINT, Type.SINT, Type.SINT64, Type.SINT64, Type.SINT);
-    /** Null in a C library that is too old. */
-    private final Function preadv2 = Library.getDefault().getSymbolAddress("preadv2") == 0 ? null :
-        function("preadv2", Type.SINT64, Type.SINT, Type.POINTER, Type.SINT, Type.SINT64, Type.SINT);
     private final Function strerror = function("strerror", Type.POINTER, Type.SINT);
 
     /** @throws LinkageError where native code cannot be loaded, or a function is missing. */
@@ -78,14 +75,6 @@ final class CLibrary {
 
     void fadvise(final int fd, final long position, final long lengthBytes, final int advice) {
         invoker.invokeN4(fadvise.context, fadvise.address, fd, position, lengthBytes, advice);
-    }
-
-    boolean hasPreadv2() {
-        return preadv2 != null;
-    }
-
-    long preadv2(final int fd, final long vectors, final int count, final long position, final int flags) {
-        return invoker.invokeN5(preadv2.context, preadv2.address, fd, vectors, count, position, flags);
     }
 
     String strerror(final int error) {

@@ -21,7 +21,6 @@ final class ChannelStorageFile implements StorageFile {
 
     private final ReadAhead readAhead;
     private final DirectAccess direct;
-    private final PolledReads polled;
     private final Path path;
     private final FileChannel channel;
     private final boolean writable;
@@ -37,7 +36,6 @@ final class ChannelStorageFile implements StorageFile {
         descriptor = writable ? JdkFields.descriptor(channel) : -1;
         readAhead = new ReadAhead(channel);
         direct = new DirectAccess(path, writable);
-        polled = new PolledReads(path);
     }
 
     @Override
@@ -105,11 +103,6 @@ final class ChannelStorageFile implements StorageFile {
     @Override
     public boolean tryReadUncached(final long position, final ByteBuffer dst) {
         return channel.isOpen() && direct.tryRead(position, dst.duplicate());
-    }
-
-    @Override
-    public boolean tryReadPolling(final long position, final ByteBuffer dst) {
-        return polled.tryRead(position, dst);
     }
 
     @Override
@@ -270,7 +263,6 @@ final class ChannelStorageFile implements StorageFile {
             throw MappedStorageIo.failure(path, "the file cannot be closed", failure);
         } finally {
             readAhead.close();
-            polled.close();
             NativeMemory.release(scratch);
         }
     }

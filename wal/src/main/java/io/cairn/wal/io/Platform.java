@@ -19,17 +19,6 @@ public final class Platform {
             problem(System.getProperty("os.name"), System.getProperty("os.arch"), System.getProperty("sun.arch.data.model"), ByteOrder.nativeOrder());
     }
 
-    /** @param release of Linux, as in {@code os.version}; false if it cannot be parsed. */
-    static boolean isAtLeast(final String release, final int major, final int minor) {
-        final String[] numbers = release.split("[^0-9]", 3);
-        try {
-            final int found = Integer.parseInt(numbers[0]);
-            return found > major || found == major && numbers.length > 1 && Integer.parseInt(numbers[1]) >= minor;
-        } catch (final NumberFormatException unknown) {
-            return false;
-        }
-    }
-
     static String problem(final String system, final String architecture, final String bits, final ByteOrder order) {
         return "Linux".equals(system) && !"32".equals(bits) && order == ByteOrder.LITTLE_ENDIAN ? null :
             "Cairn needs 64-bit little-endian Linux, but this is " + system + " on " + architecture + ": run it in a Linux container or VM";

@@ -18,7 +18,6 @@ public final class PosixMemory {
     private static final int O_RDONLY = 0;
     private static final int O_RDWR = 2;
     private static final int O_CLOEXEC = 0x80000;
-    private static final int RWF_NOWAIT = 8;
     private static final int PROT_READ = 1;
     private static final int PROT_READ_WRITE = 3;
     private static final int MAP_FIXED_NORESERVE = 0x4010;
@@ -109,20 +108,6 @@ public final class PosixMemory {
             POSIX.fadvise(fd, position, length, FADV_DONTNEED);
             POSIX.close(fd);
         }
-    }
-
-    /** @return a descriptor for {@link #readNoWait}, or a negative number where there can be none. */
-    static int openForNoWait(final Path path) {
-        return POSIX != null && POSIX.hasPreadv2() ? POSIX.open(path, O_RDONLY | O_CLOEXEC) : -1;
-    }
-
-    /** Reads what is in the system's cache into one {@code struct iovec}, and starts to fetch the rest. @return bytes read, or -1. */
-    static long readNoWait(final int fd, final long vector, final long position) {
-        return POSIX.preadv2(fd, vector, 1, position, RWF_NOWAIT);
-    }
-
-    static void close(final int fd) {
-        POSIX.close(fd);
     }
 
     /**

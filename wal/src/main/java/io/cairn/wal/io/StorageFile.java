@@ -59,12 +59,14 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
-     * Tries to fill a buffer without sleeping: polls for a fraction of a millisecond at most. Any thread.
+     * Does nothing.
      *
-     * @param position in a file that no other file replaces under its name.
-     * @param dst      filled from its position to its limit, neither of which moves.
-     * @return false if the caller has to {@link #read(long, ByteBuffer) read}, which also reports errors and the end of the file.
+     * @param position in the file.
+     * @param dst      unchanged.
+     * @return false: the caller has to {@link #read(long, ByteBuffer) read}.
+     * @deprecated reads are no longer polled.
      */
+    @Deprecated
     default boolean tryReadPolling(final long position, final ByteBuffer dst) {
         return false;
     }

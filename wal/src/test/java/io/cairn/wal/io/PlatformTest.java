@@ -3,21 +3,12 @@ package io.cairn.wal.io;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteOrder;
-import java.util.List;
-import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 final class PlatformTest {
-    @Test
-    void shouldCompareKernelReleasesByNumber() {
-        assertEquals(
-            List.of("6.12", "6.12.0-1-amd64", "6.100-rc1", "7.0.3", "10"),
-            Stream.of("", "unknown", "5.15.0-91-generic", "6", "6.8.12", "6.x", "6.12", "6.12.0-1-amd64", "6.100-rc1", "7.0.3", "10")
-                .filter(release -> Platform.isAtLeast(release, 6, 12)).toList());
-    }
 
     @Test
     void shouldAcceptOnly64BitLittleEndianLinux() {

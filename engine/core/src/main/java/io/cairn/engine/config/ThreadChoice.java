@@ -122,15 +122,6 @@ public final class ThreadChoice {
             !configuration.bool(SYNCER_THREAD);
     }
 
-    /**
-     * Polling would use up a CPU quota, and {@code idle.sequencer=park} asks for the least processor time.
-     *
-     * @return true if a thread may poll a fast device instead of sleeping.
-     */
-    public boolean pollsDevices() {
-        return cores() == configuration.limits().machineCores() && configuration.choice(IDLE_SEQUENCER, IdleKind.class) != IdleKind.PARK;
-    }
-
     /** @return the number of threads that keep a core busy while the node is idle: those with {@code busy-spin} or {@code yield}. */
     public int spinningThreads() {
         return spinningKeys().stream().mapToInt(this::threads).sum();

@@ -141,12 +141,4 @@ class ProfileFitTest {
         assertFalse(node(builder.set("syncer.thread", "true").conclude()).syncsInline());
         assertEquals(1, node(builder.conclude()).spinningThreads());
     }
-
-    @Test
-    void shouldNotPollDevicesUnderACpuLimitOrWithAParkedSequencer() {
-        assertTrue(node(on(2, "balanced").conclude()).pollsDevices());
-        assertFalse(node(on(2, "balanced").set("idle.sequencer", "park").conclude()).pollsDevices());
-        final ProcessLimits limits = new ProcessLimits(ProcessLimits.UNLIMITED, ProcessLimits.UNLIMITED, 2, 8);
-        assertFalse(node(on(2, "balanced").limits(limits).conclude()).pollsDevices());
-    }
 }

@@ -66,8 +66,7 @@ public final class StateFactory {
     }
 
     private PageCache newCache(final int pageSize, final int extentPages) {
-        return new PageCache(CacheSize.of(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES))
-            .pollReads(settings.threads().pollsDevices());
+        return new PageCache(CacheSize.of(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
     }
 
     /** A blank state. That of a member is at the base feature level until its log says otherwise. */
