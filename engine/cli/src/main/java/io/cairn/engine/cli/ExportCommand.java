@@ -52,6 +52,10 @@ final class ExportCommand implements Runnable {
         try (KvTarget target = store.open(spec.commandLine(), root.console(), KvNode.Purpose.READ, false); Version version = target.version()) {
             final Map<String, Integer> tables = VersionScan.tables(version);
             final long rows = publish(version, tables, directory);
+            if (store.mayReadStale()) {
+                root.console().err().println("cairn: warning: with --read-from=local, the export may lack acknowledged writes after entry " +
+                    version.index() + "; leave the option out for a current one");
+            }
             root.console().answer(root.isJson() ?
                 new Json().object().put("tables", tables.size()).put("rows", rows).put("index", version.index()).endObject().toString() :
                 "OK tables=" + tables.size() + " rows=" + rows + " index=" + version.index());

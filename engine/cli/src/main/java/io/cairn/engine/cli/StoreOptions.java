@@ -45,6 +45,10 @@ final class StoreOptions {
         description = "How long to wait for an answer (default: ${DEFAULT-VALUE}).")
     private long timeoutNs;
 
+    boolean mayReadStale() {
+        return readFrom == ReadFrom.LOCAL;
+    }
+
     /** @param isNamed true if the command resumes a named session. */
     KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
         if (cluster != null) {

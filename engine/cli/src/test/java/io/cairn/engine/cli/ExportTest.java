@@ -162,6 +162,7 @@ final class ExportTest {
                     isOver.set(true);
                     writer.join();
                 }
+                assertTrue(CliRun.of("export", "--cluster", cluster, "--read-from", "local", path("local")).err.contains("may lack acknowledged"));
             }
         }
         CliRun.success("import", "--data-dir", path("b"), "--profile", "small", path("remote"));
