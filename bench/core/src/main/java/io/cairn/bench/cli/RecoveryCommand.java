@@ -10,6 +10,7 @@ import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Spread;
+import io.cairn.engine.config.ThreadChoice;
 import io.cairn.wal.io.FileTrees;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
@@ -176,6 +177,8 @@ final class RecoveryCommand implements Callable<Integer> {
             profile = engine.profile();
             durability = engine.durability().name().toLowerCase(Locale.ROOT);
             description = engine.describe();
+            ThreadChoice.of(engine.engine().configuration(), false, true).warning().filter(warning -> !findings.contains(warning))
+                .ifPresent(findings::add);
             if (isSnapshotTaken) {
                 bench.load();
                 runner.progress.say("taking a snapshot");
