@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -22,12 +23,14 @@ final class ChannelMappedRegion implements MappedRegion {
     private static volatile boolean isUnmapLinked;
 
     private final Path path;
+    private final FileChannel channel;
     private final MappedByteBuffer mapping;
     private final UnsafeBuffer buffer;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     ChannelMappedRegion(final Path path, final FileChannel channel, final long position, final int lengthBytes, final boolean writable) {
         this.path = path;
+        this.channel = channel;
         try {
             if (!isUnmapLinked) {
                 // The JVM allocates for its first unmap, and the JDK exits the process if an unmap fails. So do it before the heap can be full.
@@ -36,7 +39,7 @@ final class ChannelMappedRegion implements MappedRegion {
             }
             mapping = channel.map(writable ? FileChannel.MapMode.READ_WRITE : FileChannel.MapMode.READ_ONLY, position, lengthBytes);
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the file cannot be mapped", failure);
+            throw FileRefusal.of(path, "the file cannot be mapped", failure);
         }
         buffer = new UnsafeBuffer(mapping);
     }
@@ -51,8 +54,24 @@ final class ChannelMappedRegion implements MappedRegion {
         buffer.boundsCheck(offset, length);
         try {
             mapping.force(offset, length);
+            if (!OperatingSystem.CURRENT.syncsMappingAndFileTogether()) {
+                channel.force(false);
+            }
         } catch (final UncheckedIOException failure) {
-            throw MappedStorageIo.failure(path, "syncing " + length + " bytes at " + offset + " failed", failure.getCause());
+            throw FileRefusal.of(path, "syncing " + length + " bytes at " + offset + " failed", failure.getCause());
+        } catch (final IOException failure) {
+            throw FileRefusal.of(path, "syncing " + length + " bytes at " + offset + " failed", failure);
+        }
+    }
+
+    /** Hands what was stored to the file, before the file is synced. Does nothing once the region is unmapped. */
+    synchronized void flush() {
+        try {
+            if (!closed.get()) {
+                mapping.force();
+            }
+        } catch (final UncheckedIOException failure) {
+            throw FileRefusal.of(path, "the mapping cannot be flushed", failure.getCause());
         }
     }
 
@@ -98,7 +117,7 @@ final class ChannelMappedRegion implements MappedRegion {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         if (closed.compareAndSet(false, true)) {
             BufferUtil.free(mapping);
         }

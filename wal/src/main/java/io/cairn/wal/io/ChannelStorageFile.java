@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -8,6 +9,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * A file behind a {@link FileChannel}. Direct buffers are read and written in place; raw memory without a byte buffer goes through a scratch buffer.
@@ -24,7 +27,8 @@ final class ChannelStorageFile implements StorageFile {
     private final Path path;
     private final FileChannel channel;
     private final boolean writable;
-    private final int descriptor;
+    /** Writable regions, on a system whose fsync leaves them out; otherwise empty. */
+    private final List<ChannelMappedRegion> unsyncedRegions = new CopyOnWriteArrayList<>();
     private ByteBuffer lastSource;
     private ByteBuffer lastView;
     private ByteBuffer scratch;
@@ -33,7 +37,6 @@ final class ChannelStorageFile implements StorageFile {
         this.path = path;
         this.channel = InterruptedChannels.keptOpen(channel);
         this.writable = writable;
-        descriptor = writable ? JdkFields.descriptor(channel) : -1;
         readAhead = new ReadAhead(channel);
         direct = new DirectAccess(path, writable);
     }
@@ -48,7 +51,7 @@ final class ChannelStorageFile implements StorageFile {
         try {
             return channel.size();
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the length cannot be read", failure);
+            throw FileRefusal.of(path, "the length cannot be read", failure);
         }
     }
 
@@ -62,7 +65,7 @@ final class ChannelStorageFile implements StorageFile {
                 channel.write(ByteBuffer.allocate(1), sizeBytes - 1);
             }
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the file cannot be truncated to " + sizeBytes + " bytes", failure);
+            throw FileRefusal.of(path, "the file cannot be truncated to " + sizeBytes + " bytes", failure);
         }
     }
 
@@ -79,7 +82,7 @@ final class ChannelStorageFile implements StorageFile {
                 done += count;
             }
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, length + " bytes cannot be read at " + position, failure);
+            throw FileRefusal.of(path, length + " bytes cannot be read at " + position, failure);
         }
         return done == 0 && length > 0 ? -1 : done;
     }
@@ -95,7 +98,7 @@ final class ChannelStorageFile implements StorageFile {
                 done += Math.max(0, count);
             }
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, length + " bytes cannot be read at " + position, failure);
+            throw FileRefusal.of(path, length + " bytes cannot be read at " + position, failure);
         }
         return done == 0 && length > 0 ? -1 : done;
     }
@@ -108,11 +111,6 @@ final class ChannelStorageFile implements StorageFile {
     @Override
     public void prefetch(final long position, final int length) {
         readAhead.request(position, length);
-    }
-
-    /** @return -1 unless the file is open for writing. Only for hints: after a concurrent close the number may mean another file. */
-    int descriptor() {
-        return channel.isOpen() ? descriptor : -1;
     }
 
     private int readSome(final long position, final MutableDirectBuffer dst, final int offset, final int length) throws IOException {
@@ -209,10 +207,11 @@ final class ChannelStorageFile implements StorageFile {
 
     @Override
     public void force() {
+        unsyncedRegions.forEach(ChannelMappedRegion::flush);
         try {
             channel.force(false);
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the file cannot be fsynced", failure);
+            throw FileRefusal.of(path, "the file cannot be fsynced", failure);
         }
     }
 
@@ -252,7 +251,11 @@ final class ChannelStorageFile implements StorageFile {
                 path,
                 "cannot map [" + position + ", " + (position + lengthBytes) + "): the file has " + size() + " bytes");
         }
-        return new ChannelMappedRegion(path, channel, position, lengthBytes, writableRegion);
+        final ChannelMappedRegion region = new ChannelMappedRegion(path, channel, position, lengthBytes, writableRegion);
+        if (writableRegion && !OperatingSystem.CURRENT.syncsMappingAndFileTogether()) {
+            unsyncedRegions.add(region);
+        }
+        return region;
     }
 
     @Override
@@ -260,7 +263,7 @@ final class ChannelStorageFile implements StorageFile {
         try (channel) {
             direct.close();
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the file cannot be closed", failure);
+            throw FileRefusal.of(path, "the file cannot be closed", failure);
         } finally {
             readAhead.close();
             NativeMemory.release(scratch);

@@ -1,5 +1,7 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.OperatingSystem;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -14,7 +16,7 @@ final class DirectAccess {
     private final Path path;
     private final boolean isWritable;
     private FileChannel channel;
-    private boolean isOff;
+    private boolean isOff = !OperatingSystem.CURRENT.hasLinuxInterfaces();
 
     DirectAccess(final Path path, final boolean isWritable) {
         this.path = path;

@@ -1,35 +1,20 @@
 package io.cairn.wal.io;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import io.cairn.wal.platform.OperatingSystem;
+
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * The real file system: files and mappings through {@link FileChannel}; {@code fallocate} and {@code madvise} through {@link PosixMemory}, or not at
- * all where native code cannot be loaded.
- * <p>
- * Any thread. No state but the locks of the process.
+ * The real file system, with the same behaviour on every supported operating system. Any thread; all instances are equivalent.
  */
 public final class MappedStorageIo implements StorageIo {
     /** Name of the file that carries a directory's lock. */
     public static final String LOCK_FILE_NAME = "lock";
 
-    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-    private static final String UNKNOWN_BOOT = "unknown-" + System.currentTimeMillis() + "-" + Long.toHexString(System.nanoTime());
-    private static final int ATTRIBUTE_SECONDS = 5;
+    private static final StorageIo SYSTEM = new SystemStorageIo();
+    /** One for the process, because on Windows it must know all of the process's open files. */
+    private static final StorageIo FILES = OperatingSystem.CURRENT.renamesFilesInUse() ? SYSTEM : new WindowsStorageIo(SYSTEM);
 
     /**
      * Ready to use.
@@ -40,203 +25,82 @@ public final class MappedStorageIo implements StorageIo {
 
     @Override
     public void createDirectories(final Path dir) {
-        // Whoever stores anything comes here first, with or without the engine.
-        final String unsupported = Platform.problem();
-        if (unsupported != null) {
-            throw new StorageException(StorageException.Kind.UNSUPPORTED, dir, unsupported);
-        }
-        final Deque<Path> missing = new ArrayDeque<>();
-        for (Path at = dir.toAbsolutePath(); at != null && !Files.isDirectory(at); at = at.getParent()) {
-            missing.push(at);
-        }
-        while (!missing.isEmpty()) {
-            final Path next = missing.pop();
-            try {
-                Files.createDirectory(next);
-            } catch (final FileAlreadyExistsException raced) {
-                if (!Files.isDirectory(next)) {
-                    throw failure(next, "a file is in the place of the directory", raced);
-                }
-            } catch (final IOException failure) {
-                throw failure(next, "the directory cannot be created", failure);
-            }
-            forceDirectory(next.getParent());
-        }
+        FILES.createDirectories(dir);
     }
 
-    /**
-     * Btrfs gives overwritten data new blocks, so that a disk which others fill has no room for what was allocated long before, and a store through a
-     * mapping ends the process. The attribute that keeps it from that is set for new files of the directory; where the command is missing, or the
-     * directory is not this user's, {@code cairn doctor} says what that means.
-     */
     @Override
     public void overwriteInPlace(final Path dir) {
-        try {
-            if ("btrfs".equals(Files.getFileStore(dir).type())) {
-                final Process process = new ProcessBuilder("chattr", "+C", dir.toAbsolutePath().toString())
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(ProcessBuilder.Redirect.DISCARD).start();
-                if (!process.waitFor(ATTRIBUTE_SECONDS, TimeUnit.SECONDS)) {
-                    process.destroyForcibly();
-                }
-            }
-        } catch (final IOException missing) {
-            // As it was without.
-        } catch (final InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        FILES.overwriteInPlace(dir);
     }
 
-    /** Unlike {@link Files#exists}, this does not take a path that cannot be looked up for a missing one. */
     @Override
     public boolean exists(final Path path) {
-        try {
-            Files.readAttributes(path, BasicFileAttributes.class);
-            return true;
-        } catch (final NoSuchFileException missing) {
-            return false;
-        } catch (final IOException failure) {
-            if (isBelowAFile(path)) {
-                return false;
-            }
-            throw failure(path, "the path cannot be looked up", failure);
-        }
-    }
-
-    private static boolean isBelowAFile(final Path path) {
-        for (Path above = path.getParent(); above != null; above = above.getParent()) {
-            if (Files.exists(above)) {
-                return !Files.isDirectory(above);
-            }
-        }
-        return false;
+        return FILES.exists(path);
     }
 
     @Override
     public List<String> list(final Path dir) {
-        try (Stream<Path> paths = Files.list(dir)) {
-            return paths.map((path) -> path.getFileName().toString()).sorted().collect(Collectors.toList());
-        } catch (final NoSuchFileException missing) {
-            return List.of();
-        } catch (final IOException failure) {
-            throw failure(dir, "the directory cannot be listed", failure);
-        } catch (final UncheckedIOException failure) {
-            throw failure(dir, "the directory cannot be listed", failure.getCause());
-        }
+        return FILES.list(dir);
     }
 
     @Override
     public StorageFile open(final Path path, final OpenMode mode) {
-        try {
-            final FileChannel channel = switch (mode) {
-                case READ -> FileChannel.open(path, StandardOpenOption.READ);
-                case READ_WRITE -> FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
-                case CREATE_NEW -> FileChannel.open(
-                    path, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
-            };
-            return new ChannelStorageFile(path, channel, mode != OpenMode.READ);
-        } catch (final IOException failure) {
-            throw failure(path, "the file cannot be opened", failure);
-        }
+        return FILES.open(path, mode);
     }
 
     @Override
     public void rename(final Path from, final Path to) {
-        try {
-            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        } catch (final IOException failure) {
-            throw failure(from, "the file cannot be renamed to " + to.getFileName(), failure);
-        }
+        FILES.rename(from, to);
     }
 
     @Override
     public void delete(final Path path) {
-        try {
-            Files.delete(path);
-        } catch (final IOException failure) {
-            throw failure(path, "the file cannot be deleted", failure);
-        }
+        FILES.delete(path);
     }
 
     @Override
     public void link(final Path existing, final Path link) {
-        try {
-            Files.createLink(link, existing);
-        } catch (final UnsupportedOperationException failure) {
-            throw new StorageException(
-                StorageException.Kind.UNSUPPORTED, link, "this file system has no hard links", failure);
-        } catch (final IOException failure) {
-            throw failure(link, "the hard link to " + existing + " cannot be created", failure);
-        }
+        FILES.link(existing, link);
     }
 
     @Override
     public void forceDirectory(final Path dir) {
-        try (FileChannel channel = InterruptedChannels.keptOpen(FileChannel.open(dir, StandardOpenOption.READ))) {
-            channel.force(true);
-        } catch (final IOException failure) {
-            throw failure(dir, "the directory cannot be fsynced", failure);
-        }
+        FILES.forceDirectory(dir);
     }
 
+    /** The directory may come from a process that was killed on Windows, so its pending renames are completed on every system. */
     @Override
     public DirectoryLock lock(final Path dir) {
-        return ProcessDirectoryLock.take(dir);
+        return FILES == SYSTEM ? PendingRename.lockAndComplete(SYSTEM, dir, List.of()) : FILES.lock(dir);
     }
 
     @Override
     public String lockHolder(final Path dir) {
-        return ProcessDirectoryLock.holderOf(dir);
+        return FILES.lockHolder(dir);
     }
 
     @Override
     public String bootId() {
-        return bootId(BOOT_ID);
-    }
-
-    /** Where it cannot be read nobody can say that the power stayed on, but for as long as this process lives. */
-    static String bootId(final Path file) {
-        try {
-            final String id = Files.readString(file).trim();
-            return id.isEmpty() ? UNKNOWN_BOOT : id;
-        } catch (final IOException unreadable) {
-            return UNKNOWN_BOOT;
-        }
-    }
-
-    @Override
-    public void evict(final Path file, final long position, final long length) {
-        PosixMemory.evict(file, position, length);
-    }
-
-    @Override
-    public long reusableBytes(final Path file) {
-        try {
-            return switch (Files.getFileStore(file).type()) {
-                case "ext3", "ext4", "xfs" -> Files.isSymbolicLink(file) ? 0 : Files.size(file);
-                default -> 0;
-            };
-        } catch (final IOException unknown) {
-            return 0;
-        }
-    }
-
-    @Override
-    public boolean isUnshared(final Path file) {
-        return NamelessFile.isUnshared(file);
+        return FILES.bootId();
     }
 
     @Override
     public long usableSpaceBytes(final Path dir) {
-        // Finding the file store reads the table of mounts. It is needed only to tell a full volume from an error.
-        final long bytes = dir.toFile().getUsableSpace();
-        try {
-            return bytes > 0 ? bytes : Files.getFileStore(dir).getUsableSpace();
-        } catch (final IOException failure) {
-            throw failure(dir, "the free space cannot be read", failure);
-        }
+        return FILES.usableSpaceBytes(dir);
     }
 
-    static StorageException failure(final Path path, final String what, final IOException cause) {
-        return FileRefusal.of(path, what, cause);
+    @Override
+    public void evict(final Path file, final long position, final long length) {
+        FILES.evict(file, position, length);
+    }
+
+    @Override
+    public long reusableBytes(final Path file) {
+        return FILES.reusableBytes(file);
+    }
+
+    @Override
+    public boolean isUnshared(final Path file) {
+        return FILES.isUnshared(file);
     }
 }

@@ -1,8 +1,10 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.OperatingSystem;
+
 import java.nio.ByteOrder;
 
-/** Cairn makes Linux system calls and maps little-endian files into a 64-bit address space. Elsewhere it would fail late and obscurely. */
+/** Cairn maps little-endian files into a 64-bit address space, and knows three operating systems. Elsewhere it would fail late and obscurely. */
 public final class Platform {
     private static final String OVERRIDE = "io.cairn.skipPlatformCheck";
 
@@ -20,7 +22,8 @@ public final class Platform {
     }
 
     static String problem(final String system, final String architecture, final String bits, final ByteOrder order) {
-        return "Linux".equals(system) && !"32".equals(bits) && order == ByteOrder.LITTLE_ENDIAN ? null :
-            "Cairn needs 64-bit little-endian Linux, but this is " + system + " on " + architecture + ": run it in a Linux container or VM";
+        return OperatingSystem.named(system) != OperatingSystem.OTHER && !"32".equals(bits) && order == ByteOrder.LITTLE_ENDIAN ? null :
+            "Cairn needs a 64-bit little-endian JVM on Linux, macOS or Windows, but this is " + system + " on " + architecture +
+                ": use one, or a Linux container";
     }
 }

@@ -1,13 +1,14 @@
 package io.cairn.wal.io;
 
 import com.kenai.jffi.MemoryIO;
+import io.cairn.wal.platform.OperatingSystem;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * The system calls that the JDK does not offer. Where native code cannot load (a temporary directory mounted noexec, say) they do nothing;
- * {@link #isAvailable()} tells, and {@link Fallbacks} records it. Any thread.
+ * The system calls that the JDK does not offer. They do nothing on other systems than Linux, and where native code cannot load (a temporary directory
+ * mounted noexec, say); {@link #isAvailable()} tells, and {@link Fallbacks} records the latter. Any thread.
  */
 public final class PosixMemory {
     /** Error numbers of Linux: the device failed, it is full, the quota is used up. */
@@ -32,7 +33,7 @@ public final class PosixMemory {
     private static final int MADV_HUGEPAGE = 14;
     private static final int MADV_NOHUGEPAGE = 15;
     private static final int MADV_POPULATE_WRITE = 23;
-    private static final CLibrary POSIX = load();
+    private static final CLibrary POSIX = OperatingSystem.CURRENT.hasLinuxInterfaces() ? load() : null;
 
     private PosixMemory() {
     }

@@ -56,7 +56,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
                 }
             }
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the directory cannot be locked", failure);
+            throw FileRefusal.of(path, "the directory cannot be locked", failure);
         }
     }
 
@@ -74,7 +74,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
                 probe.discard();
             }
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the lock cannot be looked at", failure);
+            throw FileRefusal.of(path, "the lock cannot be looked at", failure);
         }
     }
 
@@ -129,7 +129,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
                 }
             }
         } catch (final IOException failure) {
-            throw MappedStorageIo.failure(path, "the directory lock cannot be given back", failure);
+            throw FileRefusal.of(path, "the directory lock cannot be given back", failure);
         }
     }
 }

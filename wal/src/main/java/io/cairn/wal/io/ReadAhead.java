@@ -16,7 +16,7 @@ final class ReadAhead {
 
     private final FileChannel channel;
     private MappedByteBuffer[] windows = {};
-    private boolean isOff;
+    private boolean isOff = !PosixMemory.isAvailable();
 
     ReadAhead(final FileChannel channel) {
         this.channel = channel;

@@ -1,5 +1,7 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.OperatingSystem;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -42,7 +44,7 @@ public final class ReadRetry {
     public static int repeat(final StorageFile file, final StorageException failure, final IntSupplier read, final BooleanSupplier isDeviceUsable) {
         StorageException last = failure;
         for (int attempt = 0; attempt < ATTEMPTS && isMediaError(last); attempt++) {
-            if (file instanceof ChannelStorageFile) {
+            if (file instanceof ChannelStorageFile || file instanceof MovableFile movable && movable.isReal()) {
                 pause(FIRST_PAUSE_NS << attempt);
             }
             try {
@@ -101,7 +103,7 @@ public final class ReadRetry {
         } catch (final StorageException failure) {
             return false;
         }
-        if (file instanceof ChannelStorageFile) {
+        if (file instanceof ChannelStorageFile && OperatingSystem.CURRENT.hasLinuxInterfaces()) {
             try (FileChannel direct = FileChannel.open(file.path(), StandardOpenOption.READ, DirectAccess.directOption())) {
                 InterruptedChannels.keptOpen(direct).read(DISCARDED.duplicate().limit(PAGE_LENGTH), position);
             } catch (final IOException failure) {

@@ -55,6 +55,10 @@ final class SimulatedContent {
         return allocated;
     }
 
+    boolean isMapped() {
+        return regions > 0;
+    }
+
     void regionOpened() {
         regions++;
     }

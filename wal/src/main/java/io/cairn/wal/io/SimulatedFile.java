@@ -15,6 +15,7 @@ final class SimulatedFile implements StorageFile {
     private final SimulatedContent content;
     private final boolean writable;
     private boolean closed;
+    private boolean shortensMappings = true;
 
     SimulatedFile(final SimulatedStorageIo io, final Path path, final SimulatedContent content, final boolean writable) {
         this.io = io;
@@ -23,6 +24,12 @@ final class SimulatedFile implements StorageFile {
         this.content = content;
         this.writable = writable;
         io.handleOpened(content);
+    }
+
+    /** As on Windows. */
+    SimulatedFile refusingToShortenMappings() {
+        shortensMappings = false;
+        return this;
     }
 
     @Override
@@ -39,6 +46,9 @@ final class SimulatedFile implements StorageFile {
     @Override
     public void truncate(final long sizeBytes) {
         checkWritable();
+        if (!shortensMappings && content.isMapped() && sizeBytes < content.size()) {
+            throw new AssertionError(path + ": Windows refuses to shorten a mapped file");
+        }
         io.before(SimulatedOperation.TRUNCATE, path);
         content.resize(sizeBytes);
     }

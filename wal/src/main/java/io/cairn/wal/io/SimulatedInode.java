@@ -2,6 +2,7 @@ package io.cairn.wal.io;
 
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A file or a directory of the simulated disk. A directory's entries exist twice: as the process sees them and as the disk holds them.
@@ -31,6 +32,11 @@ final class SimulatedInode {
 
     SimulatedContent content() {
         return content;
+    }
+
+    /** @return whether this file, or one below this directory, passes the test. */
+    boolean hasContent(final Predicate<SimulatedContent> test) {
+        return isDirectory() ? entries.values().stream().anyMatch(child -> child.hasContent(test)) : test.test(content);
     }
 
     long fingerprint() {

@@ -181,6 +181,16 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
+     * This disk as one process on Windows sees it. An {@link AssertionError} reports an operation that Windows would refuse because its file is open
+     * or mapped. Take a new one after each crash.
+     *
+     * @return what Cairn uses on Windows, over this disk.
+     */
+    public StorageIo onWindows() {
+        return new WindowsStorageIo(new WindowsFileRules(this));
+    }
+
+    /**
      * Open files, regions and locks of the present life.
      *
      * @return a count, 0 when all was given back.
@@ -488,37 +498,13 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     @Override
     public void rename(final Path from, final Path to) {
         before(SimulatedOperation.RENAME, from);
-        final SimulatedInode fromDirectory = tree.directory(from.getParent());
-        final SimulatedInode toDirectory = tree.directory(to.getParent());
-        final SimulatedInode inode = fromDirectory.entries().get(SimulatedTree.name(from));
-        if (inode == null) {
-            throw new StorageException(StorageException.Kind.NOT_FOUND, from, "no such file");
-        }
-        final SimulatedInode replaced = toDirectory.entries().get(SimulatedTree.name(to));
-        if (replaced != null && replaced.isDirectory() && !replaced.entries().isEmpty()) {
-            throw new StorageException(StorageException.Kind.EXISTS, to, "the directory is not empty");
-        }
-        if (replaced == inode) {
-            return;
-        }
-        fromDirectory.entries().remove(SimulatedTree.name(from));
-        toDirectory.entries().put(SimulatedTree.name(to), inode);
-        tree.changed(DirectoryChange.renamed(fromDirectory, SimulatedTree.name(from), toDirectory, SimulatedTree.name(to), inode, replaced));
+        tree.rename(from, to);
     }
 
     @Override
     public void delete(final Path path) {
         before(SimulatedOperation.DELETE, path);
-        final SimulatedInode directory = tree.directory(path.getParent());
-        final SimulatedInode inode = directory.entries().get(SimulatedTree.name(path));
-        if (inode == null) {
-            throw new StorageException(StorageException.Kind.NOT_FOUND, path, "no such file");
-        }
-        if (inode.isDirectory() && !inode.entries().isEmpty()) {
-            throw new StorageException(StorageException.Kind.EXISTS, path, "the directory is not empty");
-        }
-        directory.entries().remove(SimulatedTree.name(path));
-        tree.changed(DirectoryChange.removed(directory, SimulatedTree.name(path), inode));
+        tree.delete(path);
     }
 
     @Override
@@ -592,6 +578,17 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     // ---------------------------------------------------------------- for the handles
+
+    boolean isFile(final Path path) {
+        final SimulatedInode inode = tree.find(path);
+        return inode != null && !inode.isDirectory();
+    }
+
+    /** @return whether the file, or one below the directory, is open or mapped. */
+    boolean isInUse(final Path path) {
+        final SimulatedInode inode = tree.find(path);
+        return inode != null && inode.hasContent(content -> content.isMapped() || openFiles.contains(content));
+    }
 
     int life() {
         return life;

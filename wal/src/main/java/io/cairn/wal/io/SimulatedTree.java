@@ -32,6 +32,38 @@ final class SimulatedTree {
         pending.add(change);
     }
 
+    void rename(final Path from, final Path to) {
+        final SimulatedInode fromDirectory = directory(from.getParent());
+        final SimulatedInode toDirectory = directory(to.getParent());
+        final SimulatedInode inode = fromDirectory.entries().get(name(from));
+        if (inode == null) {
+            throw new StorageException(StorageException.Kind.NOT_FOUND, from, "no such file");
+        }
+        final SimulatedInode replaced = toDirectory.entries().get(name(to));
+        if (replaced != null && replaced.isDirectory() && !replaced.entries().isEmpty()) {
+            throw new StorageException(StorageException.Kind.EXISTS, to, "the directory is not empty");
+        }
+        if (replaced == inode) {
+            return;
+        }
+        fromDirectory.entries().remove(name(from));
+        toDirectory.entries().put(name(to), inode);
+        changed(DirectoryChange.renamed(fromDirectory, name(from), toDirectory, name(to), inode, replaced));
+    }
+
+    void delete(final Path path) {
+        final SimulatedInode directory = directory(path.getParent());
+        final SimulatedInode inode = directory.entries().get(name(path));
+        if (inode == null) {
+            throw new StorageException(StorageException.Kind.NOT_FOUND, path, "no such file");
+        }
+        if (inode.isDirectory() && !inode.entries().isEmpty()) {
+            throw new StorageException(StorageException.Kind.EXISTS, path, "the directory is not empty");
+        }
+        directory.entries().remove(name(path));
+        changed(DirectoryChange.removed(directory, name(path), inode));
+    }
+
     int pendingChanges() {
         return pending.size();
     }

@@ -23,6 +23,8 @@ import java.nio.file.Path;
  */
 public final class LockFile implements AutoCloseable {
     private static final int TEXT_BYTES_MAX = 8192;
+    /** Windows lets nobody else read a locked range, so the lock leaves out the text. It still overlaps any lock on the whole file. */
+    private static final long LOCKED_FROM = 1 << 20;
 
     private final FileChannel channel;
     private final int fd;
@@ -83,7 +85,7 @@ public final class LockFile implements AutoCloseable {
 
     private State tryPosixLock(final boolean isTest) throws IOException {
         try {
-            final FileLock lock = channel.tryLock(0, Long.MAX_VALUE, isTest);
+            final FileLock lock = channel.tryLock(LOCKED_FROM, Long.MAX_VALUE - LOCKED_FROM, isTest);
             if (lock != null && isTest) {
                 lock.release();
             }

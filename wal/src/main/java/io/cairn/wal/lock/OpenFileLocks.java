@@ -7,6 +7,7 @@ import com.kenai.jffi.LastError;
 import com.kenai.jffi.Library;
 import com.kenai.jffi.MemoryIO;
 import com.kenai.jffi.Type;
+import io.cairn.wal.platform.OperatingSystem;
 
 /**
  * Linux's open file description locks on whole files (fcntl(2), since 3.15). Such a lock belongs to one descriptor, so closing another one leaves it
@@ -14,7 +15,7 @@ import com.kenai.jffi.Type;
  */
 final class OpenFileLocks {
     /** Null where native code cannot be loaded. */
-    private static final OpenFileLocks INSTANCE = load();
+    private static final OpenFileLocks INSTANCE = OperatingSystem.CURRENT.hasLinuxInterfaces() ? load() : null;
 
     private static final int F_SETFD = 2;
     private static final int FD_CLOEXEC = 1;

@@ -92,9 +92,9 @@ class MappedStorageIoTest {
     @Test
     void shouldTakeABootThatCannotBeReadForAnotherOne() throws IOException, InterruptedException {
         final Path readable = Files.writeString(dir.resolve("boot_id"), "4711\n");
-        assertEquals("4711", MappedStorageIo.bootId(readable));
-        final String here = MappedStorageIo.bootId(dir.resolve("missing"));
-        assertEquals(here, MappedStorageIo.bootId(Files.createFile(dir.resolve("empty"))), "this process lives, so the power stayed on");
+        assertEquals("4711", SystemStorageIo.bootId(readable));
+        final String here = SystemStorageIo.bootId(dir.resolve("missing"));
+        assertEquals(here, SystemStorageIo.bootId(Files.createFile(dir.resolve("empty"))), "this process lives, so the power stayed on");
         final Process other = new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp", System.getProperty("java.class.path"),
             OtherProcess.class.getName())
@@ -111,7 +111,7 @@ class MappedStorageIoTest {
         }
 
         public static void main(final String[] args) {
-            System.out.println(MappedStorageIo.bootId(Path.of("/no/such/file")));
+            System.out.println(SystemStorageIo.bootId(Path.of("/no/such/file")));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.wal.platform.OperatingSystem;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.ParameterException;
@@ -52,6 +53,10 @@ public final class CairnCli {
 
     /** Not by {@code System.console()}: that looks at standard input and output, and as of Java 22 it exists in any case. */
     private static boolean isTerminal(final Path file) {
+        if (!OperatingSystem.CURRENT.hasLinuxInterfaces()) {
+            // The best guess without /proc.
+            return System.console() != null;
+        }
         try {
             return TERMINAL.matcher(file.toRealPath().toString()).matches();
         } catch (final IOException ex) {

@@ -4,6 +4,7 @@ import io.cairn.engine.JvmFlags;
 import io.cairn.engine.cli.DoctorCommand.Finding;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.net.driver.DriverDirectory;
+import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.SystemUtil;
 
 import java.io.File;
@@ -49,6 +50,10 @@ final class Examination {
         findings.clear();
         java();
         cores();
+        if (!OperatingSystem.CURRENT.hasLinuxInterfaces()) {
+            note("system", System.getProperty("os.name"), false, "Linux for production: this system is supported for development only");
+            return List.copyOf(findings);
+        }
         memory();
         sharedMemory();
         hugePages();

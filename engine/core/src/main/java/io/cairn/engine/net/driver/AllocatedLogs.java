@@ -12,6 +12,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.platform.OperatingSystem;
 
 import java.io.IOException;
 import java.lang.reflect.InaccessibleObjectException;
@@ -48,6 +49,10 @@ final class AllocatedLogs implements LogFactory {
      * @return true where it was set.
      */
     static boolean install(final MediaDriver.Context context) {
+        if (!OperatingSystem.CURRENT.hasLinuxInterfaces()) {
+            // There is no /dev/shm to run out of, and Windows cannot truncate the mapped file.
+            return false;
+        }
         try {
             final Method setting = MediaDriver.Context.class.getDeclaredMethod("logFactory", LogFactory.class);
             setting.setAccessible(true);

@@ -2,6 +2,7 @@ package io.cairn.engine.net.driver;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.platform.OperatingSystem;
 
 import java.io.File;
 import java.nio.charset.StandardCharsets;
@@ -90,7 +91,7 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
         if (room(memory) >= roomBytes) {
             return leased(memory);
         }
-        if (MEMORY.equals(memory)) {
+        if (MEMORY.equals(memory) && OperatingSystem.CURRENT.hasLinuxInterfaces()) {
             Fallbacks.report("shared-memory", described(memory) + " but " + (roomBytes >> 20) +
                 " MiB are needed, so messages may go through files on disk and be slow; enlarge it (docker run --shm-size=1g)");
         }
@@ -116,6 +117,9 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     }
 
     private static long room(final Path place) {
+        if (MEMORY.equals(place) && !OperatingSystem.CURRENT.hasLinuxInterfaces()) {
+            return 0;
+        }
         final File file = place.toFile();
         return file.isDirectory() && Files.isWritable(place) ? file.getUsableSpace() : 0;
     }

@@ -2,6 +2,7 @@ package io.cairn.engine.net.driver;
 
 import io.cairn.wal.io.FileTrees;
 import io.cairn.wal.lock.LockFile;
+import io.cairn.wal.platform.OperatingSystem;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -128,10 +129,22 @@ public final class DriverLease implements AutoCloseable {
         return gone;
     }
 
+    private static UserPrincipal user() throws IOException {
+        if (OperatingSystem.CURRENT.hasLinuxInterfaces()) {
+            return Files.getOwner(SELF);
+        }
+        final Path own = Files.createTempFile("cairn-owner-", null);
+        try {
+            return Files.getOwner(own);
+        } finally {
+            Files.delete(own);
+        }
+    }
+
     /** One that is goes, under its lock. Another user's is never touched, even by one who may. */
     private static boolean isAbandoned(final Path file, final Path candidate) {
         try {
-            final UserPrincipal self = Files.getOwner(SELF);
+            final UserPrincipal self = user();
             if (!self.equals(Files.getOwner(file, LinkOption.NOFOLLOW_LINKS)) ||
                 Files.exists(candidate, LinkOption.NOFOLLOW_LINKS) && !self.equals(Files.getOwner(candidate, LinkOption.NOFOLLOW_LINKS))) {
                 return false;

@@ -13,6 +13,7 @@ import org.agrona.ExpandableArrayBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.io.File;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
@@ -79,7 +80,9 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     }
 
     private Version.Answer ask(final byte operation, final long position, final int length, final Path path) {
-        final Version.Answer answer = member.query(SnapshotFiles.encode(operation, position, length, ROOT.relativize(path).toString()));
+        // The member may run on another operating system.
+        final String name = ROOT.relativize(path).toString().replace(File.separatorChar, '/');
+        final Version.Answer answer = member.query(SnapshotFiles.encode(operation, position, length, name));
         if (answer.status() == SnapshotFiles.FAILED) {
             throw new EngineException("the member: " + SnapshotFiles.text(answer.body()));
         }

@@ -19,6 +19,7 @@ import io.cairn.memory.ScratchFileExtentSource;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
 
 import java.util.Map;
@@ -60,6 +61,9 @@ public final class StateFactory {
         final long pagesMax = Math.min(Math.max(BEYOND_BOUND * admitted, admitted + BEYOND_BOUND_MIN / pageSize), Integer.MAX_VALUE - 8L);
         final int extentPages = (int)Math.max(1, configuration.sizeBytes(ConfigKeys.STATE_EXTENT_SIZE) / pageSize);
         if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
+            if (!OperatingSystem.CURRENT.renamesFilesInUse()) {
+                throw new EngineException("state.storage=file deletes mapped files, which this system refuses; remove the setting");
+            }
             return new PageArena(newScratchFile(), pageSize, extentPages, (int)pagesMax);
         }
         return caches.computeIfAbsent(pageSize, size -> newCache(size, extentPages)).newArena((int)pagesMax);

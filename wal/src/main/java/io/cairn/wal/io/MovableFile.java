@@ -1,0 +1,194 @@
+package io.cairn.wal.io;
+
+import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
+
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.Path;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+
+/**
+ * A file of a {@link WindowsStorageIo}, whose handle is closed while the file is renamed.
+ * <p>
+ * Each read or write holds the read lock, so the handle is not closed under it. Everything else holds the owner's monitor, and takes the write lock
+ * to change the handle. The monitor is never taken while a lock is held.
+ */
+final class MovableFile implements StorageFile {
+    private final WindowsStorageIo owner;
+    private final StorageIo system;
+    private final Path path;
+    private final OpenMode reopenMode;
+    private final ReadWriteLock lock = new ReentrantReadWriteLock();
+    private Path stored;
+    /** Null during a rename, after a failure to reopen, and once closed. */
+    private StorageFile handle;
+    private int regionCount;
+    private boolean isClosed;
+
+    MovableFile(final WindowsStorageIo owner, final StorageIo system, final Path path, final Path stored, final OpenMode mode) {
+        this.owner = owner;
+        this.system = system;
+        this.path = path;
+        this.stored = stored;
+        reopenMode = mode == OpenMode.READ ? OpenMode.READ : OpenMode.READ_WRITE;
+        handle = system.open(stored, mode);
+    }
+
+    /** @return the absolute path that the file has in the operating system. */
+    Path stored() {
+        return stored;
+    }
+
+    void stored(final Path value) {
+        stored = value;
+    }
+
+    /** @return false on a simulated disk. */
+    boolean isReal() {
+        return system instanceof SystemStorageIo;
+    }
+
+    boolean isMapped() {
+        return regionCount > 0;
+    }
+
+    boolean isFinished() {
+        return isClosed && regionCount == 0;
+    }
+
+    /** Closes the handle, once the operations in progress have ended. */
+    void release() {
+        final StorageFile released = exchange(null);
+        if (released != null) {
+            released.close();
+        }
+    }
+
+    void tryReopen() {
+        try {
+            reopen();
+        } catch (final StorageException failure) {
+            // The next operation tries again, and reports a failure.
+        }
+    }
+
+    private void reopen() {
+        synchronized (owner) {
+            if (isClosed) {
+                throw new StorageException(StorageException.Kind.IO, path, "the file is closed", new ClosedChannelException());
+            }
+            if (handle == null) {
+                exchange(system.open(stored, reopenMode));
+            }
+        }
+    }
+
+    private StorageFile exchange(final StorageFile next) {
+        lock.writeLock().lock();
+        final StorageFile previous = handle;
+        handle = next;
+        lock.writeLock().unlock();
+        return previous;
+    }
+
+    private long call(final ToLongFunction<StorageFile> operation) {
+        while (true) {
+            lock.readLock().lock();
+            try {
+                if (handle != null) {
+                    return operation.applyAsLong(handle);
+                }
+            } finally {
+                lock.readLock().unlock();
+            }
+            reopen();
+        }
+    }
+
+    private void run(final Consumer<StorageFile> operation) {
+        call(file -> {
+            operation.accept(file);
+            return 0;
+        });
+    }
+
+    @Override
+    public Path path() {
+        return path;
+    }
+
+    @Override
+    public long size() {
+        return call(StorageFile::size);
+    }
+
+    @Override
+    public void truncate(final long sizeBytes) {
+        run(file -> file.truncate(sizeBytes));
+    }
+
+    @Override
+    public int read(final long position, final MutableDirectBuffer dst, final int offset, final int length) {
+        return (int)call(file -> file.read(position, dst, offset, length));
+    }
+
+    @Override
+    public int read(final long position, final ByteBuffer dst) {
+        return (int)call(file -> file.read(position, dst));
+    }
+
+    @Override
+    public void write(final long position, final DirectBuffer src, final int offset, final int length) {
+        run(file -> file.write(position, src, offset, length));
+    }
+
+    @Override
+    public void write(final long position, final ByteBuffer src) {
+        run(file -> file.write(position, src));
+    }
+
+    @Override
+    public void force() {
+        run(StorageFile::force);
+    }
+
+    @Override
+    public void allocate(final long lengthBytes) {
+        run(file -> file.allocate(lengthBytes));
+    }
+
+    @Override
+    public MappedRegion map(final long position, final int lengthBytes, final boolean writable) {
+        synchronized (owner) {
+            reopen();
+            final MappedRegion region = handle.map(position, lengthBytes, writable);
+            regionCount++;
+            return new WatchedRegion(region, this::onUnmapped);
+        }
+    }
+
+    private void onUnmapped() {
+        synchronized (owner) {
+            regionCount--;
+            owner.onReleased(this);
+        }
+    }
+
+    @Override
+    public void close() {
+        synchronized (owner) {
+            if (!isClosed) {
+                isClosed = true;
+                try {
+                    release();
+                } finally {
+                    owner.onReleased(this);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.cairn.wal.io;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * A simulated disk with the strictest rules of Windows: nothing that is open or mapped can be renamed, replaced or deleted, nor can a directory above
+ * it be renamed, and a mapped file cannot be shortened. A violation is a bug, so it throws an {@link AssertionError} and changes nothing.
+ */
+final class WindowsFileRules implements StorageIo {
+    private final SimulatedStorageIo disk;
+
+    WindowsFileRules(final SimulatedStorageIo disk) {
+        this.disk = disk;
+    }
+
+    private void requireUnused(final Path path, final String verb) {
+        if (disk.isInUse(path)) {
+            throw new AssertionError(path + ": Windows refuses to " + verb + " what is open or mapped");
+        }
+    }
+
+    @Override
+    public StorageFile open(final Path path, final OpenMode mode) {
+        return ((SimulatedFile)disk.open(path, mode)).refusingToShortenMappings();
+    }
+
+    @Override
+    public void rename(final Path from, final Path to) {
+        requireUnused(from, "rename");
+        requireUnused(to, "replace");
+        disk.rename(from, to);
+    }
+
+    @Override
+    public void delete(final Path path) {
+        // The disk refuses a directory that is not empty.
+        if (disk.isFile(path)) {
+            requireUnused(path, "delete");
+        }
+        disk.delete(path);
+    }
+
+    @Override
+    public void createDirectories(final Path dir) {
+        disk.createDirectories(dir);
+    }
+
+    @Override
+    public boolean exists(final Path path) {
+        return disk.exists(path);
+    }
+
+    @Override
+    public List<String> list(final Path dir) {
+        return disk.list(dir);
+    }
+
+    @Override
+    public void link(final Path existing, final Path link) {
+        disk.link(existing, link);
+    }
+
+    @Override
+    public void forceDirectory(final Path dir) {
+        disk.forceDirectory(dir);
+    }
+
+    @Override
+    public DirectoryLock lock(final Path dir) {
+        return disk.lock(dir);
+    }
+
+    @Override
+    public String lockHolder(final Path dir) {
+        return disk.lockHolder(dir);
+    }
+
+    @Override
+    public String bootId() {
+        return disk.bootId();
+    }
+
+    @Override
+    public long usableSpaceBytes(final Path dir) {
+        return disk.usableSpaceBytes(dir);
+    }
+
+    @Override
+    public long reusableBytes(final Path file) {
+        return disk.reusableBytes(file);
+    }
+
+    @Override
+    public boolean isUnshared(final Path file) {
+        return disk.isUnshared(file);
+    }
+
+    @Override
+    public long randomId() {
+        return disk.randomId();
+    }
+}

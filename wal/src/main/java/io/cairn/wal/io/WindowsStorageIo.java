@@ -1,0 +1,286 @@
+package io.cairn.wal.io;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Renames and deletes files that this process is using, on a system that refuses to.
+ * <ul>
+ * <li>An open file is closed, renamed and opened again, unnoticed by its users. The same happens when its directory is renamed.</li>
+ * <li>An open file that is deleted gets a hidden name until it is closed. It moves up when its directory is deleted.</li>
+ * <li>A mapped file cannot move. Its rename or delete becomes a {@link PendingRename}, and is completed when it is unmapped.</li>
+ * </ul>
+ * Crash: each rename or delete is still one atomic change of a directory. The next process that locks the directory, or one above it, completes the
+ * pending renames and deletes the hidden files. A process that only reads follows the markers.
+ * <p>
+ * Any thread. This object's monitor guards the names; reads and writes do not take it.
+ */
+final class WindowsStorageIo implements StorageIo {
+    private static final String HIDDEN_SUFFIX = ".cairn-deleted";
+
+    private final StorageIo system;
+    private final List<MovableFile> handles = new ArrayList<>();
+    private final List<PendingRename> pending = new ArrayList<>();
+    private final List<Path> locked = new ArrayList<>();
+
+    WindowsStorageIo(final StorageIo system) {
+        this.system = system;
+    }
+
+    private static Path absolute(final Path path) {
+        return path.toAbsolutePath().normalize();
+    }
+
+    private static boolean isHidden(final Path path) {
+        return path.toString().endsWith(HIDDEN_SUFFIX);
+    }
+
+    private boolean isOpen(final Path stored) {
+        return handles.stream().anyMatch(handle -> handle.stored().equals(stored));
+    }
+
+    private boolean isMapped(final Path stored) {
+        return handles.stream().anyMatch(handle -> handle.isMapped() && handle.stored().equals(stored));
+    }
+
+    private boolean isOwned(final Path path) {
+        return locked.stream().anyMatch(path::startsWith);
+    }
+
+    /** @return where the system has the file of that name, or would create it; null if a file that has another name is still there. */
+    private Path stored(final Path path) {
+        final Path name = absolute(path);
+        completeUnmapped(name.getParent());
+        for (final PendingRename rename : pending) {
+            if (rename.isAt(name)) {
+                return rename.stored();
+            }
+        }
+        if (pending.stream().anyMatch(rename -> rename.stored().equals(name))) {
+            return null;
+        }
+        if (isOwned(name) || name.getParent() == null || system.exists(name)) {
+            return name;
+        }
+        return PendingRename.among(name.getParent(), system.list(name.getParent())).stream()
+            .filter(rename -> rename.isAt(name)).map(PendingRename::stored).findFirst().orElse(name);
+    }
+
+    private Path existing(final Path path) {
+        final Path stored = stored(path);
+        if (stored == null) {
+            throw new StorageException(StorageException.Kind.NOT_FOUND, path, "there is no such file");
+        }
+        return stored;
+    }
+
+    private Path vacant(final Path path) {
+        final Path stored = stored(path);
+        if (!absolute(path).equals(stored)) {
+            throw new StorageException(StorageException.Kind.EXISTS, path, "a file of this name is still mapped; close whatever uses it");
+        }
+        return stored;
+    }
+
+    @Override
+    public synchronized boolean exists(final Path path) {
+        final Path stored = stored(path);
+        return stored != null && system.exists(stored);
+    }
+
+    @Override
+    public synchronized List<String> list(final Path dir) {
+        List<String> listed = system.list(dir);
+        if (isOwned(absolute(dir))) {
+            listed = PendingRename.completeOthers(system, dir, listed, pending) ? system.list(dir) : listed;
+            deleteHidden(absolute(dir), listed);
+        }
+        final Set<String> names = new TreeSet<>(listed);
+        PendingRename.among(dir, listed).forEach(rename -> rename.applyTo(names));
+        return names.stream().filter(name -> !name.endsWith(HIDDEN_SUFFIX)).toList();
+    }
+
+    @Override
+    public synchronized StorageFile open(final Path path, final OpenMode mode) {
+        final MovableFile handle = new MovableFile(this, system, path, mode == OpenMode.CREATE_NEW ? vacant(path) : existing(path), mode);
+        handles.add(handle);
+        return handle;
+    }
+
+    @Override
+    public synchronized void rename(final Path from, final Path to) {
+        final Path stored = existing(from);
+        if (!isMapped(stored)) {
+            move(stored, vacant(to));
+            return;
+        }
+        if (!stored.getParent().equals(absolute(to).getParent()) || system.exists(vacant(to))) {
+            throw new StorageException(StorageException.Kind.UNSUPPORTED, from, "a mapped file cannot replace another or leave its directory");
+        }
+        defer(new PendingRename(stored, to.getFileName().toString()));
+    }
+
+    /** Renames a file or a directory, and the handles follow. */
+    private void move(final Path from, final Path to) {
+        final List<MovableFile> moving = handles.stream().filter(handle -> !handle.isMapped() && handle.stored().startsWith(from)).toList();
+        try {
+            moving.forEach(MovableFile::release);
+            system.rename(from, to);
+            moving.forEach(handle -> handle.stored(to.resolve(from.relativize(handle.stored()))));
+        } finally {
+            moving.forEach(MovableFile::tryReopen);
+        }
+    }
+
+    private void defer(final PendingRename rename) {
+        final PendingRename earlier = pending.stream().filter(each -> each.stored().equals(rename.stored())).findFirst().orElse(null);
+        if (earlier == null) {
+            system.open(rename.marker(), OpenMode.CREATE_NEW).close();
+        } else {
+            system.rename(earlier.marker(), rename.marker());
+            pending.remove(earlier);
+        }
+        pending.add(rename);
+    }
+
+    private void completeUnmapped(final Path dir) {
+        for (final PendingRename rename : List.copyOf(pending)) {
+            if (rename.stored().getParent().equals(dir) && !isMapped(rename.stored()) && !(rename.isDelete() && isOpen(rename.stored()))) {
+                rename.complete(system, this::move);
+                pending.remove(rename);
+            }
+        }
+    }
+
+    @Override
+    public synchronized void delete(final Path path) {
+        final Path stored = existing(path);
+        if (isMapped(stored)) {
+            defer(new PendingRename(stored, ""));
+        } else if (isOpen(stored)) {
+            hide(stored, stored.getParent());
+        } else {
+            deleteUnused(stored);
+        }
+    }
+
+    private void deleteUnused(final Path stored) {
+        for (final MovableFile handle : handles) {
+            if (isHidden(handle.stored()) && handle.stored().getParent().equals(stored)) {
+                hide(handle.stored(), stored.getParent());
+            }
+        }
+        try {
+            system.delete(stored);
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.EXISTS) {
+                throw failure;
+            }
+            // The directory may hold only what an earlier process has hidden.
+            deleteHidden(stored, system.list(stored));
+            system.delete(stored);
+        }
+    }
+
+    private void hide(final Path stored, final Path dir) {
+        final List<String> names = system.list(dir);
+        deleteHidden(dir, names);
+        int number = 0;
+        while (names.contains(number + HIDDEN_SUFFIX)) {
+            number++;
+        }
+        move(stored, dir.resolve(number + HIDDEN_SUFFIX));
+    }
+
+    private void deleteHidden(final Path dir, final List<String> names) {
+        names.stream().filter(name -> name.endsWith(HIDDEN_SUFFIX)).map(dir::resolve).forEach(this::deleteIfClosed);
+    }
+
+    private void deleteIfClosed(final Path hidden) {
+        try {
+            if (!isOpen(hidden)) {
+                system.delete(hidden);
+            }
+        } catch (final StorageException failure) {
+            // It only takes space, and is tried again when its directory is next listed.
+        }
+    }
+
+    /** A handle was closed, or one of its regions unmapped. */
+    synchronized void onReleased(final MovableFile handle) {
+        handles.removeIf(MovableFile::isFinished);
+        if (isHidden(handle.stored())) {
+            deleteIfClosed(handle.stored());
+        }
+        try {
+            completeUnmapped(handle.stored().getParent());
+        } catch (final StorageException failure) {
+            // The marker stays valid. The next use of a name in this directory tries again, and reports a failure.
+        }
+    }
+
+    @Override
+    public synchronized void link(final Path existing, final Path link) {
+        system.link(existing(existing), vacant(link));
+    }
+
+    @Override
+    public synchronized DirectoryLock lock(final Path dir) {
+        final DirectoryLock lock = PendingRename.lockAndComplete(system, dir, pending);
+        final AtomicBoolean isHeld = new AtomicBoolean(true);
+        locked.add(absolute(dir));
+        return () -> {
+            synchronized (this) {
+                if (isHeld.getAndSet(false)) {
+                    locked.remove(absolute(dir));
+                }
+            }
+            lock.close();
+        };
+    }
+
+    @Override
+    public synchronized long reusableBytes(final Path file) {
+        return system.reusableBytes(existing(file));
+    }
+
+    @Override
+    public synchronized boolean isUnshared(final Path file) {
+        final Path stored = stored(file);
+        return stored != null && !isOpen(stored) && system.isUnshared(stored);
+    }
+
+    @Override
+    public void createDirectories(final Path dir) {
+        system.createDirectories(dir);
+    }
+
+    @Override
+    public void forceDirectory(final Path dir) {
+        system.forceDirectory(dir);
+    }
+
+    @Override
+    public String lockHolder(final Path dir) {
+        return system.lockHolder(dir);
+    }
+
+    @Override
+    public String bootId() {
+        return system.bootId();
+    }
+
+    @Override
+    public long usableSpaceBytes(final Path dir) {
+        return system.usableSpaceBytes(dir);
+    }
+
+    @Override
+    public long randomId() {
+        return system.randomId();
+    }
+}
