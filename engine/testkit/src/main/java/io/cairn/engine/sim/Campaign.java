@@ -23,6 +23,7 @@ final class Campaign {
     private final TreeMap<Long, AssertionError> failures = new TreeMap<>();
     private final TreeMap<Long, Long> traces = new TreeMap<>();
     private final long startNs = System.nanoTime();
+    private Reduction reduction = Reduction.NONE;
     private boolean isTracing;
     private boolean isUntilCovered;
     private Throwable broken;
@@ -45,6 +46,11 @@ final class Campaign {
         this.workers = workers;
         this.failuresMax = failuresMax;
         deadlineNs = minutes > 0 ? startNs + (long)(minutes * 60e9) : Long.MAX_VALUE;
+    }
+
+    Campaign reduction(final Reduction value) {
+        reduction = value;
+        return this;
     }
 
     /** Keep the trace of each run. */
@@ -90,7 +96,7 @@ final class Campaign {
         try {
             long seed = next.getAndIncrement();
             while ((seed <= last || needsMoreRuns()) && System.nanoTime() - deadlineNs < 0 && !isFailed()) {
-                final Simulation simulation = new Simulation(seed);
+                final Simulation simulation = new Simulation(seed, reduction);
                 AssertionError failure = null;
                 try {
                     simulation.run();

@@ -5,8 +5,13 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * What may befall the disk of a member that is down: rot, and files that are gone, short, zero or in each other's place. Owner: one thread.
@@ -19,6 +24,7 @@ final class DiskDamage {
     private static final int SECTOR = 512;
     /** Some records. */
     private static final int TAIL = 300;
+    private static final Pattern PENDING_RENAME = Pattern.compile("(.+)~(.*)\\.cairn-rename");
 
     private DiskDamage() {
     }
@@ -80,8 +86,7 @@ final class DiskDamage {
      * last record, where only the marks tell damage from a torn write.
      */
     static void flipOneOfTheLog(final SimulatedStorageIo disk, final boolean isIntact, final SplittableRandom random, final Coverage coverage) {
-        final List<Path> files = disk.files().stream()
-            .filter(path -> path.getFileName().toString().matches("\\d+-\\d+\\.wal") && disk.sizeOf(path) > 0).sorted().toList();
+        final List<Path> files = segments(disk);
         if (!files.isEmpty()) {
             final Path path = files.get(random.nextBoolean() ? files.size() - 1 : random.nextInt(files.size()));
             int at = random.nextInt(bound(disk, path, random));
@@ -96,6 +101,21 @@ final class DiskDamage {
             disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
             coverage.add(Coverage.Event.BIT_OF_THE_LOG_FLIPPED);
         }
+    }
+
+    /** @return the files of the named segments, in the order of the log. Under the rules of Windows a marker may hold a file's name. */
+    private static List<Path> segments(final SimulatedStorageIo disk) {
+        final Map<Path, String> names = new HashMap<>();
+        disk.files().stream().filter(path -> disk.sizeOf(path) > 0).forEach(path -> names.put(path, path.getFileName().toString()));
+        for (final Path path : disk.files()) {
+            final Matcher marker = PENDING_RENAME.matcher(path.getFileName().toString());
+            if (marker.matches()) {
+                names.replace(path.resolveSibling(marker.group(1)), marker.group(2));
+            }
+        }
+        return names.keySet().stream().filter(path -> names.get(path).matches("\\d+-\\d+\\.wal"))
+            .sorted(Comparator.comparing((final Path path) -> path.resolveSibling(names.get(path))).thenComparing(Comparator.naturalOrder()))
+            .toList();
     }
 
     /** @return its offset, or 0 in an empty segment. */

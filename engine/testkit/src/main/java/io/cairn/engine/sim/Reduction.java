@@ -19,17 +19,18 @@ import java.util.TreeSet;
  * @param fromNs  nothing happens before.
  * @param untilNs everything heals then.
  * @param clients most clients at work.
+ * @param windows whether disks follow the file rules of Windows, which is the one thing that is added.
  */
-record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long untilNs, int clients) {
+record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long untilNs, int clients, boolean windows) {
     /** Everything that the seed gives. */
-    static final Reduction NONE = new Reduction(Set.of(), Set.of(), 0, Long.MAX_VALUE, Integer.MAX_VALUE);
+    static final Reduction NONE = new Reduction(Set.of(), Set.of(), 0, Long.MAX_VALUE, Integer.MAX_VALUE, false);
 
     private static final double NS_PER_SECOND = 1e9;
     /** What a cluster is rather than what befalls it. */
     private static final Set<String> SHAPE = Set.of(
         "members", "clients", "durability", "delayMaxNs", "latencyNs", "snapshotEntries", "timeoutMinMs", "timeoutMaxMs", "spares",
         "trailingEntries", "sessionTimeoutMs", "weak", "isChanging", "restartMaxNs", "messageBytesMax", "recordMax", "ringSize", "slowAgent",
-        "valueLength");
+        "valueLength", "isWindows");
 
     /** Without the {@link Variant}: a cluster with fixed settings. Recorded seeds use it, so that they keep their meaning. */
     static final Reduction BASIC = NONE.withoutKinds(kindsOf(Variant.class));
@@ -90,6 +91,9 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         if ("clients".equals(component.getName())) {
             return Math.min((int)value, clients);
         }
+        if ("isWindows".equals(component.getName())) {
+            return windows;
+        }
         if (SHAPE.contains(component.getName()) || !without.contains(kind(component.getName()))) {
             return value;
         }
@@ -108,24 +112,28 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     Reduction withoutKinds(final Set<String> kinds) {
-        return new Reduction(Set.copyOf(kinds), skipped, fromNs, untilNs, clients);
+        return new Reduction(Set.copyOf(kinds), skipped, fromNs, untilNs, clients, windows);
     }
 
     Reduction skipping(final Set<Integer> numbers) {
-        return new Reduction(without, Set.copyOf(numbers), fromNs, untilNs, clients);
+        return new Reduction(without, Set.copyOf(numbers), fromNs, untilNs, clients, windows);
     }
 
     Reduction between(final long newFromNs, final long newUntilNs) {
-        return new Reduction(without, skipped, newFromNs, newUntilNs, clients);
+        return new Reduction(without, skipped, newFromNs, newUntilNs, clients, windows);
     }
 
     Reduction clients(final int max) {
-        return new Reduction(without, skipped, fromNs, untilNs, max);
+        return new Reduction(without, skipped, fromNs, untilNs, max, windows);
+    }
+
+    Reduction onWindows(final boolean value) {
+        return new Reduction(without, skipped, fromNs, untilNs, clients, value);
     }
 
     /** @return the options of the command line that say it, each with a blank before it. */
     String options() {
-        final StringBuilder text = new StringBuilder();
+        final StringBuilder text = new StringBuilder(windows ? " --windows" : "");
         if (!without.isEmpty()) {
             text.append(" --without ").append(String.join(",", new TreeSet<>(without)));
         }

@@ -50,6 +50,9 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--trace", description = "Print the hash of everything that happened, for each seed: equal wherever the same code runs.")
     private boolean trace;
 
+    @Option(names = "--windows", description = "Disks refuse to rename or delete what is open or mapped, as on Windows.")
+    private boolean windows;
+
     @Option(names = "--defects", description = "Put one known mistake after the other into the product: each must be caught.")
     private boolean defects;
 
@@ -88,7 +91,7 @@ public final class SimulateCommand implements Callable<Integer> {
             return Simulate.execute(args.toArray(new String[0])) ? 0 : 1;
         }
         final Reduction reduction = parse();
-        return seed != null ? runOne(reduction) : runMany();
+        return seed != null ? runOne(reduction) : runMany(reduction);
     }
 
     private Reduction parse() {
@@ -115,7 +118,7 @@ public final class SimulateCommand implements Callable<Integer> {
         if (seed == null && !reduction.equals(Reduction.NONE)) {
             throw new ParameterException(spec.commandLine(), "faults are left out of one --seed, not of many");
         }
-        return reduction;
+        return reduction.onWindows(windows);
     }
 
     private int runOne(final Reduction reduction) throws IOException {
@@ -169,11 +172,11 @@ public final class SimulateCommand implements Callable<Integer> {
         return new Shrinker.Outcome(failure, simulation.simulatedNs(), simulation.scheduledCount(), simulation.clientCount());
     }
 
-    private int runMany() throws IOException, InterruptedException {
+    private int runMany(final Reduction reduction) throws IOException, InterruptedException {
         final PrintWriter out = spec.commandLine().getOut();
         out.println("seeds " + first + (last == Long.MAX_VALUE ? " and on" : ".." + last) + ", " + threads + " at a time");
         out.flush();
-        final Campaign campaign = new Campaign(first, last, threads, minutes, FAILURES_MAX);
+        final Campaign campaign = new Campaign(first, last, threads, minutes, FAILURES_MAX).reduction(reduction);
         final boolean isShown = isTerminal();
         final Set<AssertionError> printed = new HashSet<>();
         final Runnable printFailures = () -> campaign.failures().values().stream().filter(printed::add).forEach(this::say);
@@ -223,7 +226,7 @@ public final class SimulateCommand implements Callable<Integer> {
             .put("operationsPerSecond", campaign.operationsPerSecond()).array("failures");
         for (final Map.Entry<Long, AssertionError> failed : campaign.failures().entrySet()) {
             document.object().put("seed", failed.getKey()).put("failure", failed.getValue().getMessage())
-                .put("again", replay(failed.getKey(), Reduction.NONE)).endObject();
+                .put("again", replay(failed.getKey(), Reduction.NONE.onWindows(windows))).endObject();
         }
         write(document.endArray(), campaign.coverage());
     }

@@ -18,6 +18,7 @@ import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -274,7 +275,7 @@ final class SimulatedMember {
 
     /** Once in a run, and only while it has a fallback: without one, a single node does not survive damage to its snapshot. */
     private void damageNewestSnapshot() {
-        if (!isDamaged && random.nextInt(3) == 0 && snapshots.hasFallback(disk, StoredLog.firstIndex(disk, DATA.resolve("wal"))) &&
+        if (!isDamaged && random.nextInt(3) == 0 && snapshots.hasFallback(disk, StoredLog.firstIndex(processView(), DATA.resolve("wal"))) &&
             new PageDamage(disk, SNAPSHOTS, random, coverage).flipOneOfTheNewestChain()) {
             onDamaged();
             coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);
@@ -291,11 +292,16 @@ final class SimulatedMember {
         diskCount++;
     }
 
+    /** @return its disk, as a new process sees it. */
+    private StorageIo processView() {
+        return mix.variant().isWindows() ? disk.onWindows() : disk;
+    }
+
     /** @return its disk, clocks and settings. */
     EngineContext newContext() {
         return settings.configure(EngineAccess.newSimulatedContext(), mix, id)
             .dataDirectory(DATA)
-            .storageIo(disk)
+            .storageIo(processView())
             .handDriven(random.nextLong(), mix.bounds().slowAgent())
             .clocks(clocks::epochMs, hooks);
     }

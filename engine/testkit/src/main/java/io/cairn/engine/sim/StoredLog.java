@@ -3,7 +3,7 @@ package io.cairn.engine.sim;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.ScratchStorageIo;
-import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 
@@ -20,7 +20,7 @@ final class StoredLog {
      *
      * @return the index at which the log will begin after the next start.
      */
-    static long firstIndex(final SimulatedStorageIo disk, final Path dir) {
+    static long firstIndex(final StorageIo disk, final Path dir) {
         if (!WriteAheadLog.isFormatted(disk, dir)) {
             return 1;
         }

@@ -17,6 +17,7 @@ import java.util.SplittableRandom;
  * @param isPermanentKeys    the basic clients and floods give no key a time to live. Only then do puts go through the write buffer.
  * @param volume             bytes that the disk of each member holds, which a {@link VolumeFiller} fills; 0 for no bound. See {@link #hasVolume}.
  * @param isSnapshotDamage   a bit flips in the newest snapshot of a single node while it has a fallback.
+ * @param isWindows          the members' disks follow the file rules of Windows. Never drawn: a {@link Reduction} asks for it.
  */
 record Variant(
     boolean isSingleNode,
@@ -29,7 +30,8 @@ record Variant(
     boolean isUpgrade,
     boolean isPermanentKeys,
     long volume,
-    boolean isSnapshotDamage) {
+    boolean isSnapshotDamage,
+    boolean isWindows) {
 
     static Variant draw(final SplittableRandom random) {
         final boolean isSingleNode = random.nextInt(5) == 0;
@@ -45,7 +47,8 @@ record Variant(
             random.nextInt(7) == 0 && !isLargeState,
             random.nextInt(5) < 2,
             random.nextInt(isSingleNode ? 2 : 20) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0,
-            isSingleNode && random.nextInt(3) > 0);
+            isSingleNode && random.nextInt(3) > 0,
+            false);
     }
 
     /** A volume this small needs the scaled thresholds that come with drawn settings, and a state that is small without the filler's rows. */

@@ -78,6 +78,13 @@ final class SimulationTest {
 
     @Tag("full")
     @Test
+    void shouldHoldEveryInvariantUnderTheFileRulesOfWindows() {
+        final Coverage coverage = run(12, Reduction.NONE.onWindows(true), mix -> mix.variant().isWindows());
+        assertTrue(coverage.count(Coverage.Event.POWER_LOSS) > 0 && coverage.count(Coverage.Event.PAGE_EVICTED) > 0, coverage.toString());
+    }
+
+    @Tag("full")
+    @Test
     void shouldHoldEveryInvariantUnderEveryMixOfFaults() throws InterruptedException {
         final long first = Long.getLong("sim.first", FreshSeeds.first(Defects.findRoot()));
         final int runs = Integer.getInteger("sim.runs", RUNS);
