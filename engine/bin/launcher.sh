@@ -1,4 +1,4 @@
-# Shared by the launchers: sourced, never run. Builds what is missing and starts Java.
+# Shared by the launchers: sourced, never run. Builds what is missing and starts Java. It keeps to bash 3.2 and the options of the BSD tools, for macOS.
 #
 #   launch NAME MODULE MAIN_CLASS JVM_FLAGS... -- ARGUMENTS...
 #
@@ -92,7 +92,7 @@ build() {
         if ! mvn -B -f "$root/pom.xml" -pl "$module" -am -Dmaven.test.skip -Dassembly.skipAssembly -Dcheckstyle.skip -Denforcer.skip package \
             </dev/null >"$target/launcher.log" 2>&1 9>&-; then
             local reason
-            reason=$(sed -n 's/^\[ERROR\] \(.*[^ ].*\)/\1/p' "$target/launcher.log" | grep -m 1 -v 'problems were encountered\|COMPILATION ERROR' || echo "no reason given")
+            reason=$(sed -n 's/^\[ERROR\] \(.*[^ ].*\)/\1/p' "$target/launcher.log" | grep -E -m 1 -v 'problems were encountered|COMPILATION ERROR' || echo "no reason given")
             die "the build failed: $reason (all of it: $target/launcher.log)"
         fi
         mv "$stamp.begun" "$stamp"

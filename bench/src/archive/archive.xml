@@ -37,5 +37,13 @@
       <source>../engine/bin/launcher.sh</source>
       <outputDirectory>engine/bin</outputDirectory>
     </file>
+    <file>
+      <source>bin/cairn-bench.cmd</source>
+      <outputDirectory>bench/bin</outputDirectory>
+    </file>
+    <file>
+      <source>../engine/bin/launcher.cmd</source>
+      <outputDirectory>engine/bin</outputDirectory>
+    </file>
   </files>
 </assembly>

@@ -2,6 +2,7 @@ package io.cairn.bench.floor;
 
 import io.cairn.bench.load.LatencyRecorder;
 import org.HdrHistogram.Histogram;
+import org.agrona.BufferUtil;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -182,6 +183,7 @@ public final class ForceFloor implements AutoCloseable {
     /** Closes and deletes the files. */
     @Override
     public void close() throws IOException {
+        mappings.values().forEach(BufferUtil::free);
         mappings.clear();
         for (final FileChannel channel : channels.values()) {
             channel.close();
