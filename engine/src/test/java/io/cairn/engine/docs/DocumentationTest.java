@@ -144,6 +144,7 @@ final class DocumentationTest {
         assertTrue(matcher.find());
         final Set<String> build = new TreeSet<>(pairs(words(matcher.group(1))));
         assertEquals(build, new TreeSet<>(pairs(words(Page.of("docs/embedding.md").commented("flags").text()))));
+        assertTrue(Files.readString(Page.root().resolve("engine/bin/launcher.cmd")).contains(matcher.group(1)));
     }
 
     private static List<String> pairs(final List<String> words) {

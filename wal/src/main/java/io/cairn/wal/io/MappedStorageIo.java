@@ -7,6 +7,9 @@ import java.util.List;
 
 /**
  * The real file system, with the same behaviour on every supported operating system. Any thread; all instances are equivalent.
+ * <p>
+ * A directory may come from a process that was killed on Windows, with renames that it could only record. On every system, listing and reading follow
+ * them, and locking completes them.
  */
 public final class MappedStorageIo implements StorageIo {
     /** Name of the file that carries a directory's lock. */
@@ -40,12 +43,32 @@ public final class MappedStorageIo implements StorageIo {
 
     @Override
     public List<String> list(final Path dir) {
-        return FILES.list(dir);
+        return PendingRename.visible(dir, FILES.list(dir));
     }
 
     @Override
     public StorageFile open(final Path path, final OpenMode mode) {
-        return FILES.open(path, mode);
+        try {
+            return FILES.open(path, mode);
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.NOT_FOUND || mode != OpenMode.READ) {
+                throw failure;
+            }
+            return openRenamed(path.toAbsolutePath(), failure);
+        }
+    }
+
+    private static StorageFile openRenamed(final Path path, final StorageException notFound) {
+        final Path stored;
+        try {
+            stored = PendingRename.storedPath(SYSTEM, path);
+        } catch (final StorageException unlisted) {
+            throw notFound;
+        }
+        if (stored.equals(path)) {
+            throw notFound;
+        }
+        return FILES.open(stored, OpenMode.READ);
     }
 
     @Override
@@ -68,7 +91,6 @@ public final class MappedStorageIo implements StorageIo {
         FILES.forceDirectory(dir);
     }
 
-    /** The directory may come from a process that was killed on Windows, so its pending renames are completed on every system. */
     @Override
     public DirectoryLock lock(final Path dir) {
         return FILES == SYSTEM ? PendingRename.lockAndComplete(SYSTEM, dir, List.of()) : FILES.lock(dir);

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
@@ -31,6 +32,28 @@ record PendingRename(Path stored, String name) {
             }
         }
         return found;
+    }
+
+    /** @return the sorted names that Cairn sees in a directory for which the system lists these. */
+    static List<String> visible(final Path dir, final List<String> listed) {
+        final List<PendingRename> renames = among(dir, listed);
+        if (renames.isEmpty()) {
+            return listed;
+        }
+        final Set<String> names = new TreeSet<>(listed);
+        for (final PendingRename rename : renames) {
+            names.remove(rename.marker().getFileName().toString());
+            if (names.remove(rename.stored.getFileName().toString()) && !rename.isDelete()) {
+                names.add(rename.name);
+            }
+        }
+        return List.copyOf(names);
+    }
+
+    /** @return where the file is whose marker gives it this absolute path; the path itself if there is none. */
+    static Path storedPath(final StorageIo system, final Path path) {
+        return among(path.getParent(), system.list(path.getParent())).stream()
+            .filter(rename -> rename.isAt(path)).map(PendingRename::stored).findFirst().orElse(path);
     }
 
     /**
@@ -68,14 +91,6 @@ record PendingRename(Path stored, String name) {
 
     Path marker() {
         return stored.resolveSibling(stored.getFileName().toString() + SEPARATOR + name + SUFFIX);
-    }
-
-    /** Changes the names that the system lists for the directory into those that Cairn sees. */
-    void applyTo(final Set<String> names) {
-        names.remove(marker().getFileName().toString());
-        if (names.remove(stored.getFileName().toString()) && !isDelete()) {
-            names.add(name);
-        }
     }
 
     /** Can be repeated after a failure at any step. */

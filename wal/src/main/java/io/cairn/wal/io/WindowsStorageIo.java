@@ -3,8 +3,6 @@ package io.cairn.wal.io;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -63,11 +61,7 @@ final class WindowsStorageIo implements StorageIo {
         if (pending.stream().anyMatch(rename -> rename.stored().equals(name))) {
             return null;
         }
-        if (isOwned(name) || name.getParent() == null || system.exists(name)) {
-            return name;
-        }
-        return PendingRename.among(name.getParent(), system.list(name.getParent())).stream()
-            .filter(rename -> rename.isAt(name)).map(PendingRename::stored).findFirst().orElse(name);
+        return isOwned(name) || name.getParent() == null || system.exists(name) ? name : PendingRename.storedPath(system, name);
     }
 
     private Path existing(final Path path) {
@@ -99,9 +93,7 @@ final class WindowsStorageIo implements StorageIo {
             listed = PendingRename.completeOthers(system, dir, listed, pending) ? system.list(dir) : listed;
             deleteHidden(absolute(dir), listed);
         }
-        final Set<String> names = new TreeSet<>(listed);
-        PendingRename.among(dir, listed).forEach(rename -> rename.applyTo(names));
-        return names.stream().filter(name -> !name.endsWith(HIDDEN_SUFFIX)).toList();
+        return PendingRename.visible(dir, listed).stream().filter(name -> !name.endsWith(HIDDEN_SUFFIX)).toList();
     }
 
     @Override

@@ -129,15 +129,19 @@ final class WindowsStorageIoTest {
     }
 
     @Test
-    void shouldCompleteTheRenamesOfAKilledProcessOnAnySystem(@TempDir final Path dir) throws IOException {
+    void shouldFollowAndCompleteTheRenamesOfAKilledProcessOnAnySystem(@TempDir final Path dir) throws IOException {
         Files.writeString(dir.resolve("a"), "kept");
         Files.createFile(dir.resolve("a~b.cairn-rename"));
         Files.writeString(dir.resolve("c"), "deleted");
         Files.createFile(dir.resolve("c~.cairn-rename"));
         Files.createFile(dir.resolve("missing~d.cairn-rename"));
         final StorageIo real = new MappedStorageIo();
+        assertEquals(List.of("b"), real.list(dir));
+        try (StorageFile file = real.open(dir.resolve("b"), OpenMode.READ)) {
+            assertEquals(4, file.size());
+        }
         real.lock(dir).close();
-        assertEquals(List.of("b", MappedStorageIo.LOCK_FILE_NAME), real.list(dir));
+        assertEquals(List.of("b", MappedStorageIo.LOCK_FILE_NAME), new SystemStorageIo().list(dir));
         assertEquals("kept", Files.readString(dir.resolve("b")));
     }
 }
