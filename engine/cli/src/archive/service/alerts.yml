@@ -105,6 +105,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the clock of {{ $labels.instance }} and that of the log differ by {{ $value }} s; keys expire by the log's"
+      - alert: CairnCertificateExpiring
+        expr: cairn_tls_expiry_seconds < 7 * 86400 and cairn_tls_mode > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} or its CA expires within a week; replace the files, which needs no restart"
       - alert: CairnErrors
         expr: increase(cairn_errors_total[10m]) > 0
         labels: {severity: warning}

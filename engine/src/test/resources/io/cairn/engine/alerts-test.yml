@@ -60,3 +60,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: b0}
             exp_annotations: {summary: b0 refuses writes because its volume is full; delete data or free space}
+  - name: one certificate is about to expire, one is not, and one member has none
+    interval: 1m
+    input_series:
+      - {series: 'cairn_tls_mode{instance="a0"}', values: '2+0x10'}
+      - {series: 'cairn_tls_expiry_seconds{instance="a0"}', values: '605000-60x10'}
+      - {series: 'cairn_tls_mode{instance="a1"}', values: '2+0x10'}
+      - {series: 'cairn_tls_expiry_seconds{instance="a1"}', values: '9000000-60x10'}
+      - {series: 'cairn_tls_mode{instance="b0"}', values: '0+0x10'}
+      - {series: 'cairn_tls_expiry_seconds{instance="b0"}', values: '0+0x10'}
+    alert_rule_test:
+      - alertname: CairnCertificateExpiring
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a0}
+            exp_annotations: {summary: "the certificate of a0 or its CA expires within a week; replace the files, which needs no restart"}

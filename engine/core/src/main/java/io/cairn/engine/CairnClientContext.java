@@ -9,8 +9,12 @@ import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.driver.Datagrams;
 import io.cairn.engine.net.driver.HostAddresses;
 import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.net.tls.TlsService;
+import io.cairn.engine.net.tls.TlsSettings;
+import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.rpc.client.RemoteSettings;
 import org.agrona.concurrent.IdleStrategy;
+import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.net.InetAddress;
@@ -20,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 
 /**
  * How a client reaches its cluster. Say at least where: {@link #cluster}, or {@link #sharedMemory}. Then hand it to {@link CairnClient#connect}.
@@ -38,6 +43,7 @@ public final class CairnClientContext {
     private Path aeronDirectory;
     private long clusterId;
     private Authenticator authenticator;
+    private TlsSettings tls;
     private long timeoutNs = TimeUnit.SECONDS.toNanos(30);
     private long livenessNs = TimeUnit.SECONDS.toNanos(2);
     private long sessionTimeoutNs = TimeUnit.HOURS.toNanos(1);
@@ -117,6 +123,30 @@ public final class CairnClientContext {
      */
     public CairnClientContext authenticator(final Authenticator value) {
         authenticator = value;
+        return this;
+    }
+
+    /**
+     * Use mutual TLS with PEM files. The client then never sends clear text, and needs no secret. It reloads the files when they change.
+     *
+     * @param caFile          the CAs that sign the members' certificates.
+     * @param certificateFile this client's certificate, followed by any intermediate CAs. Its OU is its role: read, write or admin.
+     * @param keyFile         its unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format.
+     * @return this.
+     */
+    public CairnClientContext tls(final Path caFile, final Path certificateFile, final Path keyFile) {
+        tls = TlsSettings.ofFiles(caFile, certificateFile, keyFile);
+        return this;
+    }
+
+    /**
+     * Use mutual TLS with the application's key and trust managers. Cairn checks host names, roles and expiry, but reloads nothing.
+     *
+     * @param context initialised, with support for TLS 1.3.
+     * @return this.
+     */
+    public CairnClientContext tls(final SSLContext context) {
+        tls = TlsSettings.of(context);
         return this;
     }
 
@@ -253,6 +283,7 @@ public final class CairnClientContext {
             isSharedMemory,
             clusterId,
             authenticator,
+            tls == null ? null : new TlsService(tls, false, SecurityEvents::logForClient, SystemEpochClock.INSTANCE),
             timeoutNs,
             livenessNs,
             inFlightMax,

@@ -6,6 +6,7 @@ import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.net.driver.HostAddresses;
 import io.cairn.engine.net.peer.Transport;
+import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongFunction;
+import javax.net.ssl.SSLContext;
 
 /**
  * What makes an embedded node a member of a cluster: who it is, and who the members are at the first start. Later on the log says who they are.
@@ -28,6 +30,7 @@ public final class ClusterContext {
     private LongFunction<Transport> transports;
     private long electionSeed;
     private Authenticator authenticator;
+    private TlsSettings tls;
     private AdminHandler adminHandler;
     private HostAddresses.Lookup hostLookup = InetAddress::getAllByName;
 
@@ -119,6 +122,30 @@ public final class ClusterContext {
     }
 
     /**
+     * Use mutual TLS with PEM files, which are reloaded when they change. A new cluster then requires TLS and needs no secret; see {@code tls.mode}.
+     *
+     * @param caFile          the CAs that sign the certificates of members and clients.
+     * @param certificateFile this member's certificate, followed by any intermediate CAs. It needs {@code OU=member} and the member's host name.
+     * @param keyFile         its unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format.
+     * @return this.
+     */
+    public ClusterContext tls(final Path caFile, final Path certificateFile, final Path keyFile) {
+        tls = TlsSettings.ofFiles(caFile, certificateFile, keyFile);
+        return this;
+    }
+
+    /**
+     * Use mutual TLS with the application's key and trust managers. Cairn checks host names, roles and expiry, but reloads nothing.
+     *
+     * @param context initialised, with support for TLS 1.3.
+     * @return this.
+     */
+    public ClusterContext tls(final SSLContext context) {
+        tls = TlsSettings.of(context);
+        return this;
+    }
+
+    /**
      * Who answers what {@link CairnClient#admin} asks of this member.
      *
      * @param value called on the Sequencer's thread: it must not block.
@@ -141,6 +168,11 @@ public final class ClusterContext {
 
     Authenticator authenticator() {
         return authenticator;
+    }
+
+    /** Null without certificates. */
+    TlsSettings tlsSettings() {
+        return tls;
     }
 
     AdminHandler adminHandler() {

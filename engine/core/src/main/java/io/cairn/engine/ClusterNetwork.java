@@ -3,6 +3,7 @@ package io.cairn.engine;
 import io.aeron.exceptions.RegistrationException;
 import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.cluster.membership.Bootstrap;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.cluster.replication.MemberSettings;
@@ -23,6 +24,8 @@ import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.net.peer.AeronTransport;
 import io.cairn.engine.net.peer.MessageCodec;
 import io.cairn.engine.net.peer.Transport;
+import io.cairn.engine.net.tls.MemberTls;
+import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.raft.ClusterConfiguration;
@@ -54,9 +57,15 @@ final class ClusterNetwork implements AutoCloseable {
     private final MemberSettings member;
     /** Null without a network. */
     private final HostAddresses addresses;
+    private final MemberTls tls;
 
     private ClusterNetwork(
-        final AeronNetwork network, final DriverDirectory driverDirectory, final HostAddresses addresses, final MemberSettings member) {
+        final AeronNetwork network,
+        final DriverDirectory driverDirectory,
+        final HostAddresses addresses,
+        final MemberTls tls,
+        final MemberSettings member) {
+        this.tls = tls;
         this.addresses = addresses;
         this.network = network;
         this.driverDirectory = driverDirectory;
@@ -66,7 +75,8 @@ final class ClusterNetwork implements AutoCloseable {
     /** A cluster of one. */
     static ClusterNetwork alone() {
         return new ClusterNetwork(
-            null, null, null, new MemberSettings(0, ClusterConfiguration.of(Membership.of(0)), null, 0, new RaftSettings(), null, null, null));
+            null, null, null, MemberTls.off(),
+            new MemberSettings(0, ClusterConfiguration.of(Membership.of(0)), null, 0, new RaftSettings(), null, null, null));
     }
 
     static ClusterNetwork open(
@@ -75,7 +85,8 @@ final class ClusterNetwork implements AutoCloseable {
         final NodeStorage storage,
         final Path dataDirectory,
         final ErrorHandler errorHandler,
-        final AdminHandler engineHandler) {
+        final AdminHandler engineHandler,
+        final SecurityEvents events) {
         final ClusterConfiguration list = cluster.initial();
         final int id = cluster.memberId();
         final RaftSettings settings = new RaftSettings()
@@ -90,7 +101,8 @@ final class ClusterNetwork implements AutoCloseable {
             .seed(cluster.electionSeed());
         if (cluster.transports() != null) {
             return new ClusterNetwork(
-                null, null, null, newMember(cluster, storage, settings, cluster.transports().apply(storage.log().clusterId()), null));
+                null, null, null, MemberTls.off(),
+                newMember(cluster, storage, settings, cluster.transports().apply(storage.log().clusterId()), null));
         }
         final HostAddresses addresses = new HostAddresses(cluster.hostLookup(), SystemNanoClock.INSTANCE);
         final String local = localEndpoint(cluster, configuration);
@@ -101,8 +113,15 @@ final class ClusterNetwork implements AutoCloseable {
         final DriverMode mode = cluster.isSharedMemory() ? DriverMode.EXTERNAL : ThreadChoice.of(configuration, true, true).driver();
         final Authenticator authenticator = MemberSecrets.authenticator(cluster, configuration);
         final boolean isNew = isOfNoCluster(storage, id) || ClusterRecovery.isLastStep(storage, id);
-        final PeerAuthenticator guard = MemberSecrets.guard(cluster, authenticator, configuration, storage, isNew);
-        final Gate gate = Gate.ofMember(authenticator, guard != null && guard.isRequired());
+        final MemberTls tls = MemberCertificates.open(cluster, configuration, storage.tlsMark(), isNew, events);
+        if (!tls.isRequired()) {
+            requireProtection(cluster, configuration);
+        } else if (authenticator instanceof SharedSecret) {
+            // Every version with TLS has MACs, so they stay required if TLS is turned off later.
+            storage.proofMark().require();
+        }
+        final PeerAuthenticator guard = tls.isRequired() ? null : MemberSecrets.guard(cluster, authenticator, configuration, storage, isNew);
+        final Gate gate = tls.isRequired() ? Gate.ofTlsMember(authenticator) : Gate.ofMember(authenticator, guard != null && guard.isRequired());
         final DriverDirectory own = cluster.aeronDirectory() == null && mode != DriverMode.EXTERNAL ? DriverDirectory.ofMember(dataDirectory) : null;
         final Path given = cluster.aeronDirectory() == null ? DriverDirectory.of(dataDirectory) : cluster.aeronDirectory();
         final IdleKind idle = configuration.choice(ConfigKeys.IDLE_DRIVER, IdleKind.class);
@@ -115,10 +134,15 @@ final class ClusterNetwork implements AutoCloseable {
                 (int)configuration.integer(ConfigKeys.CLUSTER_MTU),
                 local,
                 addresses);
-            final AeronTransport transport = new AeronTransport(network, new MessageCodec(0), id, channels, guard);
+            final AeronTransport transport =
+                new AeronTransport(network, new MessageCodec(0), id, channels, guard, tls, list.endpoint(id), SystemNanoClock.INSTANCE);
             final RequestSource.Factory gateway =
-                newGateway(cluster, authenticator, configuration, transport, network, addresses, errorHandler, engineHandler);
-            return new ClusterNetwork(network, own, addresses, newMember(cluster, storage, settings, transport, gateway));
+                newGateway(cluster, authenticator, tls, configuration, transport, network, addresses, errorHandler, engineHandler);
+            final MemberSettings member = newMember(cluster, storage, settings, transport, gateway);
+            if (tls.service() != null) {
+                tls.service().start();
+            }
+            return new ClusterNetwork(network, own, addresses, tls, member);
         } catch (final RegistrationException ex) {
             CloseHelper.quietCloseAll(network, own);
             throw new EngineException(
@@ -178,6 +202,15 @@ final class ClusterNetwork implements AutoCloseable {
         }
         configuration.checkForMember();
         MemberSecrets.check(cluster, configuration);
+        MemberCertificates.check(cluster, configuration);
+        localEndpoint(cluster, configuration);
+        if (!MemberCertificates.mayRequireTls(cluster, configuration)) {
+            requireProtection(cluster, configuration);
+        }
+    }
+
+    /** A member that accepts clear text needs a secret, unless only this machine reaches it. */
+    private static void requireProtection(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         final String endpoint = localEndpoint(cluster, configuration);
         if (cluster.isSharedMemory() || cluster.authenticator() != null || configuration.bool(ConfigKeys.CLUSTER_INSECURE)) {
             return;
@@ -192,7 +225,8 @@ final class ClusterNetwork implements AutoCloseable {
             final InetAddress[] found = Endpoints.isAddress(host) ? InetAddress.getAllByName(host) : cluster.hostLookup().find(host);
             if (!found[0].isLoopbackAddress()) {
                 throw new EngineException("member " + cluster.memberId() + " listens on " + host +
-                    ", which other machines reach, without a secret: give members and clients the same one, or set cluster.insecure=true");
+                    ", which other machines reach, without a secret: give members and clients the same one, or require TLS, or set " +
+                    "cluster.insecure=true");
             }
         } catch (final UnknownHostException ex) {
             throw new EngineException("member " + cluster.memberId() + " is configured to listen on '" + host +
@@ -203,6 +237,7 @@ final class ClusterNetwork implements AutoCloseable {
     private static RequestSource.Factory newGateway(
         final ClusterContext cluster,
         final Authenticator authenticator,
+        final MemberTls tls,
         final EffectiveConfiguration configuration,
         final AeronTransport transport,
         final AeronNetwork network,
@@ -227,6 +262,7 @@ final class ClusterNetwork implements AutoCloseable {
             cluster.isSharedMemory() ? TransportChannels.SHARED_MEMORY_MTU : mtuLength,
             configuration.durationNs(ConfigKeys.CLIENT_TIMEOUT),
             authenticator,
+            tls,
             cluster.adminHandler(),
             engineHandler,
             SystemNanoClock.INSTANCE);
@@ -299,6 +335,10 @@ final class ClusterNetwork implements AutoCloseable {
         return new Bootstrap(cluster.memberId(), storage.log().incarnation(), list, cluster.isBootstrap() && mayFound);
     }
 
+    MemberTls tls() {
+        return tls;
+    }
+
     MemberSettings member() {
         return member;
     }
@@ -308,6 +348,6 @@ final class ClusterNetwork implements AutoCloseable {
         if (addresses != null) {
             addresses.close();
         }
-        CloseHelper.closeAll(network, driverDirectory);
+        CloseHelper.closeAll(tls, network, driverDirectory);
     }
 }

@@ -25,6 +25,7 @@ import io.cairn.engine.node.backup.NodeSource;
 import io.cairn.engine.node.changes.LogChanges;
 import io.cairn.engine.node.events.EventLog;
 import io.cairn.engine.node.events.LifeEvents;
+import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.Pipeline;
@@ -120,7 +121,9 @@ public final class StorageEngine implements AutoCloseable {
             openedMonitor = EngineMonitor.open(settings, cluster == null ? 0 : cluster.memberId(), openedEvents);
             openedNetwork = cluster == null ? ClusterNetwork.alone() :
                 ClusterNetwork.open(
-                    cluster, configuration, storage, settings.dataDirectory(), openedMonitor::onError, this::onEngineRequest);
+                    cluster, configuration, storage, settings.dataDirectory(), openedMonitor::onError, this::onEngineRequest,
+                    new SecurityEvents(openedEvents));
+            openedMonitor.observe(openedNetwork.tls());
             startedPipeline = new Pipeline(settings, storage, failure, openedMonitor.statistics(), openedNetwork.member());
             openedMonitor.observe(startedPipeline, storage, failure, memberId);
             final long replayNs = System.nanoTime();

@@ -13,14 +13,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntPredicate;
 
 /**
  * Stands between members, where an eavesdropper would: takes datagrams at {@link #ADDRESS}, hands them on to the same port of 127.0.0.1, and their
  * answers back, and remembers the first of them.
  */
-final class RecordingRelay implements AutoCloseable {
+public final class RecordingRelay implements AutoCloseable {
     /** Where members look for each other; they listen on 127.0.0.1. */
-    static final String ADDRESS = "127.0.0.2";
+    public static final String ADDRESS = "127.0.0.2";
 
     private static final int DATAGRAM_MAX = 65_536;
     private static final int RECORDS_MAX = 20_000;
@@ -38,9 +39,10 @@ final class RecordingRelay implements AutoCloseable {
     private final List<Heard> heard = new ArrayList<>();
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(DATAGRAM_MAX);
     private final Thread thread = new Thread(this::run, "relay");
+    private volatile IntPredicate isDropped = port -> false;
     private volatile boolean isOver;
 
-    RecordingRelay(final List<Integer> ports) throws IOException {
+    public RecordingRelay(final List<Integer> ports) throws IOException {
         selector = Selector.open();
         for (final int port : ports) {
             final DatagramChannel channel = DatagramChannel.open();
@@ -72,7 +74,7 @@ final class RecordingRelay implements AutoCloseable {
     private void carry(final DatagramChannel from, final Way way) throws IOException {
         buffer.clear();
         final SocketAddress sender = from.receive(buffer);
-        if (sender == null) {
+        if (sender == null || isDropped.test(way.port())) {
             return;
         }
         buffer.flip();
@@ -97,6 +99,11 @@ final class RecordingRelay implements AutoCloseable {
             ways.put(name, on);
         }
         on.send(buffer, new InetSocketAddress("127.0.0.1", way.port()));
+    }
+
+    /** @param value asked on the relay's thread for every datagram to or from a member's port. */
+    public void drop(final IntPredicate value) {
+        isDropped = value;
     }
 
     /** @return what went to members so far, up to some thousands. */

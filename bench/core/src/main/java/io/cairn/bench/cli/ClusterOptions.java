@@ -5,6 +5,7 @@ import io.cairn.bench.cluster.InvokedCluster;
 import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.KeyChooser;
+import io.cairn.engine.cli.TlsOptions;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ConfigurationBuilder;
@@ -13,6 +14,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
@@ -74,6 +76,10 @@ final class ClusterOptions {
         description = "Use a cluster secret: members and clients authenticate, or only clients with --set cluster.members.proof=off.")
     boolean hasSecret;
 
+    /** One certificate serves members and client: it needs OU=member, OU=admin and the address 127.0.0.1. */
+    @Mixin
+    TlsOptions tls = new TlsOptions();
+
     @Option(names = "--data-dir", paramLabel = "DIR",
         description = "Data directory of the members, kept afterwards; by default a temporary directory that is deleted.")
     Path dataDirectory;
@@ -101,6 +107,7 @@ final class ClusterOptions {
         DataOptions.require(commandLine, keys <= KEYS_MAX, "--keys " + keys + " is more than " + KEYS_MAX);
         DataOptions.require(commandLine, valueBytes <= 1 << 16, "--value-size " + valueBytes + " is more than 64k");
         data().check(commandLine);
+        tls.check(commandLine);
         if (isProcesses) {
             transport = Transport.UDP;
         }
@@ -122,10 +129,10 @@ final class ClusterOptions {
         final EngineSettings settings = new EngineSettings(profile, durability, null, overrides);
         final Path secretFile = hasSecret ? newSecret(directory) : null;
         if (isProcesses) {
-            return ProcessCluster.launch(directory, settings, (int) members, inFlightMax(), secretFile);
+            return ProcessCluster.launch(directory, settings, (int) members, inFlightMax(), secretFile, tls);
         }
         return InvokedCluster.launch(directory, settings, (int) members, transport == Transport.IPC, threads > 1, inFlightMax(),
-            (int) configuration.integer(ConfigKeys.CLUSTER_MTU), secretFile);
+            (int) configuration.integer(ConfigKeys.CLUSTER_MTU), secretFile, tls);
     }
 
     private static Path newSecret(final Path directory) {
@@ -184,6 +191,9 @@ final class ClusterOptions {
         }
         if (hasSecret) {
             facts.put("secret", true);
+        }
+        if (tls.firstGiven() != null) {
+            facts.put("tls", true);
         }
         data().describe(facts);
         facts.putAll(overrides);

@@ -6,6 +6,7 @@ import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ClusterContext;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.cli.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKeys;
 import org.agrona.CloseHelper;
@@ -40,6 +41,7 @@ public final class InvokedCluster implements ClusterRig {
     private final int memberCount;
     private final InvokedDriver driver;
     private final SharedSecret secret;
+    private final TlsOptions tls;
     private final List<StorageEngine> engines = new ArrayList<>();
     private final BackgroundLoop background = new BackgroundLoop("members", this::runInBackground);
     private StorageEngine[] driven = {};
@@ -47,7 +49,9 @@ public final class InvokedCluster implements ClusterRig {
     private int nextFollower;
     private volatile boolean isResting;
 
-    private InvokedCluster(final int memberCount, final boolean isSharedMemory, final boolean isSecondThread, final SharedSecret secret) {
+    private InvokedCluster(
+        final int memberCount, final boolean isSharedMemory, final boolean isSecondThread, final SharedSecret secret, final TlsOptions tls) {
+        this.tls = tls;
         this.secret = secret;
         this.memberCount = memberCount;
         this.isSharedMemory = isSharedMemory;
@@ -74,9 +78,10 @@ public final class InvokedCluster implements ClusterRig {
         final boolean isSecondThread,
         final int inFlightMax,
         final int mtuLength,
-        final Path secretFile) {
+        final Path secretFile,
+        final TlsOptions tls) {
         final InvokedCluster cluster =
-            new InvokedCluster(members, isSharedMemory, isSecondThread, secretFile == null ? null : SharedSecret.ofFile(secretFile));
+            new InvokedCluster(members, isSharedMemory, isSecondThread, secretFile == null ? null : SharedSecret.ofFile(secretFile), tls);
         try {
             for (int id = 0; id < members; id++) {
                 cluster.rest();
@@ -96,7 +101,7 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     private EngineContext context(final Path directory, final EngineSettings settings, final int id) {
-        final ClusterContext cluster = new ClusterContext().memberId(id).authenticator(secret);
+        final ClusterContext cluster = tls.apply(new ClusterContext()).memberId(id).authenticator(secret);
         for (int member = 0; member < memberCount; member++) {
             cluster.member(member, endpoint(member));
         }
@@ -114,7 +119,7 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     private CairnClientContext clientContext(final int inFlightMax, final int mtuLength) {
-        final CairnClientContext context = new CairnClientContext().invoker(true).authenticator(secret)
+        final CairnClientContext context = tls.apply(new CairnClientContext()).invoker(true).authenticator(secret)
             .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH);
         final int[] ids = IntStream.range(0, memberCount).toArray();
         return isSharedMemory ? context.sharedMemory(driver.directory(), ids) :

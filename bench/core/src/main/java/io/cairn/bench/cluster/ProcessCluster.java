@@ -3,6 +3,7 @@ package io.cairn.bench.cluster;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.cli.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
 import org.agrona.CloseHelper;
 
@@ -43,14 +44,15 @@ public final class ProcessCluster implements ClusterRig {
      * @return resting.
      */
     public static ProcessCluster launch(
-        final Path directory, final EngineSettings settings, final int members, final int inFlightMax, final Path secretFile) {
+        final Path directory, final EngineSettings settings, final int members, final int inFlightMax, final Path secretFile, final TlsOptions tls) {
         final List<String> arguments = settings.nodeArguments();
+        arguments.addAll(tls.arguments());
         if (secretFile != null) {
             arguments.addAll(List.of("--secret-file", secretFile.toString()));
         }
         final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, List.of(), false, READY_NS);
         try {
-            final CairnClient client = CairnClient.connect(new CairnClientContext().cluster(processes.endpoints()).invoker(true)
+            final CairnClient client = CairnClient.connect(tls.apply(new CairnClientContext()).cluster(processes.endpoints()).invoker(true)
                 .authenticator(secretFile == null ? null : SharedSecret.ofFile(secretFile))
                 .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH).timeout(Duration.ofNanos(READY_NS)));
             final ProcessCluster cluster = new ProcessCluster(processes, client);

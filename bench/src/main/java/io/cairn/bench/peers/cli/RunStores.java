@@ -9,6 +9,7 @@ import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.cli.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
@@ -18,6 +19,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.nio.file.Path;
@@ -60,6 +62,9 @@ final class RunStores {
     @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
     private Path secretFile;
 
+    @Mixin
+    private TlsOptions tls;
+
     private final List<String> warnings = new ArrayList<>();
 
     private boolean isRemote() {
@@ -77,6 +82,8 @@ final class RunStores {
                 option + " is for an embedded Cairn: a cluster has its own settings");
         }
         DataOptions.require(commandLine, isRemote() || secretFile == null, "--secret-file is for a cluster: name it with --cluster");
+        DataOptions.require(commandLine, isRemote() || tls.firstGiven() == null, tls.firstGiven() + " is for a cluster: name it with --cluster");
+        tls.check(commandLine);
         for (final String variant : variants) {
             DataOptions.require(commandLine, VARIANT.matcher(variant).matches(), "--variant " + variant + ": write it like threading.mode=shared");
         }
@@ -163,7 +170,7 @@ final class RunStores {
     }
 
     private CairnClientContext clientContext() {
-        final CairnClientContext context = new CairnClientContext().cluster(cluster);
+        final CairnClientContext context = tls.apply(new CairnClientContext().cluster(cluster));
         return secretFile == null ? context : context.authenticator(SharedSecret.ofFile(secretFile));
     }
 }

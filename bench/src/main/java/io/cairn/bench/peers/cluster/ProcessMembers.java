@@ -4,6 +4,7 @@ import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EmbeddedTarget;
 import io.cairn.bench.load.Target;
 import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.cli.TlsOptions;
 import org.agrona.CloseHelper;
 
 import java.time.Duration;
@@ -29,7 +30,7 @@ final class ProcessMembers implements Members {
 
     static ProcessMembers launch(final MemberSettings settings) {
         final ProcessCluster cluster =
-            ProcessCluster.launch(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null);
+            ProcessCluster.launch(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null, new TlsOptions());
         try {
             cluster.wake();
             return new ProcessMembers(

@@ -5,21 +5,30 @@ import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.net.driver.Datagrams;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 import java.nio.file.Path;
 
 /**
- * {@code --secret-file} and {@code --mtu}, for every command that talks to a cluster.
+ * {@code --secret-file}, the TLS options and {@code --mtu}, for every command that talks to a cluster.
  */
 final class ConnectionOptions {
     private static final int LENGTH_MAX = 65_504;
 
     @Option(names = "--secret-file", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "File with the cluster's secret.")
     private Path secretFile;
+
+    @Mixin
+    private TlsOptions tls;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec;
 
     @Option(names = "--mtu", scope = ScopeType.INHERIT, paramLabel = "BYTES", converter = Mtu.class,
         description = "Longest UDP payload to and from the members, a multiple of 32 (default: 1216, or 8192 on the loopback).")
@@ -48,14 +57,16 @@ final class ConnectionOptions {
 
     /** @param members HOST:PORT, separated by commas. */
     CairnClientContext context(final String members) {
-        final CairnClientContext context = new CairnClientContext().cluster(members).mtu(mtuLength);
+        tls.check(spec.commandLine());
+        final CairnClientContext context = tls.apply(new CairnClientContext().cluster(members).mtu(mtuLength));
         return secretFile == null ? context : context.authenticator(SharedSecret.ofFile(secretFile));
     }
 
     /** Refuses these options where the command line names no cluster. */
     void refuseIfGiven(final CommandLine command) {
-        if (secretFile != null || mtuLength != Datagrams.BY_NETWORK) {
-            throw new ParameterException(command, (secretFile != null ? "--secret-file" : "--mtu") + " is for a cluster: name it with --cluster");
+        final String given = secretFile != null ? "--secret-file" : mtuLength != Datagrams.BY_NETWORK ? "--mtu" : tls.firstGiven();
+        if (given != null) {
+            throw new ParameterException(command, given + " is for a cluster: name it with --cluster");
         }
     }
 }

@@ -36,13 +36,14 @@ import java.util.concurrent.TimeUnit;
         "Prints READY id=N client=HOST:PORT pid=P once clients are accepted, whether a leader is known or not. PORT is the first",
         "of ten that the member uses. A new cluster: start every member with the same list and --bootstrap. A new member, or one",
         "whose disk was lost: start it without --bootstrap, and the cluster adds it. A file given with --config may hold every flag as",
-        "node.id, node.members, node.data-dir, node.bootstrap, node.profile, node.secret-file, node.log-level, node.machine,",
-        "node.class-path, node.machine-name, beside the keys of cairn profile.",
+        "node.id, node.members, node.data-dir, node.bootstrap, node.profile, node.secret-file, node.cacert, node.cert, node.key,",
+        "node.log-level, node.machine, node.class-path, node.machine-name, beside the keys of cairn profile.",
         "Events are logged to standard error, one per line with time, level and logger."
     })
 final class NodeCommand implements Runnable {
     private static final Set<String> FILE_KEYS = new TreeSet<>(
-        List.of("id", "members", "data-dir", "bootstrap", "profile", "secret-file", "log-level", "machine", "class-path", "machine-name"));
+        List.of("id", "members", "data-dir", "bootstrap", "profile", "secret-file", "cacert", "cert", "key", "log-level", "machine", "class-path",
+            "machine-name"));
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LOCAL_PORTS = 10;
     private static final String LOOPBACK = "127.0.0.1:";
@@ -76,6 +77,9 @@ final class NodeCommand implements Runnable {
         description = "File with the secret that clients and members authenticate with; the same for all.")
     private Path secretFile;
 
+    @Mixin
+    private TlsOptions tls;
+
     @Option(names = "--bind", paramLabel = "HOST[:PORT]",
         description = "Local address to listen on, such as 0.0.0.0, if this member's address in --members is forwarded to it (cluster.bind).")
     private String bind;
@@ -103,6 +107,7 @@ final class NodeCommand implements Runnable {
         }
         EventLines.show(logLevel);
         machine.check(spec.commandLine());
+        tls.check(spec.commandLine());
         if (dataDir == null) {
             throw refused("name the data directory with --data-dir");
         }
@@ -137,6 +142,9 @@ final class NodeCommand implements Runnable {
         configuration.profile = configuration.profile == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "profile") : configuration.profile;
         dataDir = otherwise(dataDir, file, "data-dir");
         secretFile = otherwise(secretFile, file, "secret-file");
+        tls.caFile = otherwise(tls.caFile, file, "cacert");
+        tls.certificateFile = otherwise(tls.certificateFile, file, "cert");
+        tls.keyFile = otherwise(tls.keyFile, file, "key");
         machine.className = machine.className == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "machine") : machine.className;
         machine.classPath = machine.classPath == null ? file.text(ConfigurationBuilder.NODE_PREFIX + "class-path") : machine.classPath;
         machine.name = machine.name == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "machine-name") : machine.name;
@@ -221,7 +229,7 @@ final class NodeCommand implements Runnable {
                 watch.add(launch(member, list, dataDir.resolve("member-" + member), true));
                 root.console().answer(ready(member, list));
             }
-            final String cluster = String.join(",", list.values());
+            final String cluster = String.join(",", list.values()) + (tls.firstGiven() == null ? "" : " --cacert FILE --cert FILE --key FILE");
             root.console().err().println("cairn: in another terminal: cairn cluster status --cluster " + cluster);
             if (machine.className == null) {
                 root.console().err().println("cairn: in another terminal: cairn kv --cluster " + cluster + " put KEY VALUE");
@@ -232,7 +240,7 @@ final class NodeCommand implements Runnable {
     }
 
     private StorageEngine launch(final int self, final Map<Integer, String> list, final Path directory, final boolean bootstraps) {
-        final ClusterContext cluster = new ClusterContext().memberId(self).bootstrap(bootstraps);
+        final ClusterContext cluster = tls.apply(new ClusterContext().memberId(self).bootstrap(bootstraps));
         list.forEach(cluster::member);
         if (secretFile != null) {
             cluster.authenticator(SharedSecret.ofFile(secretFile));

@@ -4,6 +4,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -94,6 +97,37 @@ final class NetworkTest {
             cairn doctor --json >doctor.log
             echo "doctor: $(grep -o 'datagrams of 1472 bytes pass' doctor.log | wc -l) paths"
             verify
+            """);
+    }
+
+    /** The certificates are made by the commands in the manual. A random value survives the compression of snapshots. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldShowAValueInNoDatagramOnlyWithTls(final boolean usesTls) throws IOException, InterruptedException {
+        final String manual = Files.readString(Path.of("..", "..", "docs", "security.md"));
+        final String certificates = manual.split("<!-- certificates -->\n```sh\n")[1].split("```")[0];
+        final List<String> expected = Stream.of("requests", "replies", "log", "snapshots").map(path -> path + (usesTls ? " hide it" : " show it"))
+            .toList();
+        assertPrints(expected, "hash python3 openssl; host a 1; openssl req -help 2>&1 | grep -q CAkey",
+            (usesTls ? "(" + certificates + ") 2>openssl.log\n" : "") + """
+            capture
+            host client 20
+            for id in 0 1 2; do host m$id 1$id; member $id m$id; done
+            await_leader
+            value=v$(head -c 18 /dev/urandom | base64 | tr '+/' 'xy')
+            cairn kv put known "$value" >put.log
+            cairn watch --from 1 --limit 1 | grep -q "$value"
+            load 3000 1000 >/dev/null
+            compacted() { cairn compact >compact.log && ! compgen -G 'data?/wal/00000000000000000001-*' >/dev/null; }
+            await compacted
+            kill -9 "${pid[2]}"; wait "${pid[2]}" 2>/dev/null || true
+            rm -r data2
+            member 2 m2
+            await grep -qs 'installed a snapshot' member2.log
+            search() { if grep -q "$value" "${@:2}"; then echo "$1 show it"; else [ $? = 1 ]; echo "$1 hide it"; fi; }
+            on client bash -c 'echo >/dev/udp/10.77.0.10/9'; await compgen -G 'captured/*-9' >/dev/null
+            search requests captured/*-24000; search replies captured/24000-*; search log captured/*-24002; search snapshots captured/*-24003
+            [ ! -e ca.pem ] || ! grep -rq "$value" captured || fail "the value is in the capture"
             """);
     }
 

@@ -70,9 +70,35 @@ delay() {
     sleep infinity | wirefilter -v "/run/vde-$1:tap://b$1" -d "$2" >"wire-$1.log" 2>&1 &
 }
 
+# capture: appends every UDP datagram on the bridge to captured/SOURCE_PORT-DESTINATION_PORT. tcpdump does not run in a user namespace.
+capture() {
+    ip link set br0 promisc on
+    python3 -c '
+import os, socket, struct
+wire = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(3))
+wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 24)
+wire.bind(("br0", 3))
+os.mkdir("captured")
+while True:
+    packet = wire.recv(65536)
+    if packet[0] == 0x45 and packet[9] == socket.IPPROTO_UDP:
+        with open("captured/%d-%d" % struct.unpack("!HH", packet[20:24]), "ab") as file:
+            file.write(packet)
+' >capture.log 2>&1 &
+    await test -d captured
+}
+
+# credentials NAME: sets the options for that certificate if there is a CA, and otherwise for the secret
+credentials() {
+    credentials=(--secret-file secret)
+    [ ! -e ca.pem ] || credentials=(--cacert ca.pem --cert "$1.pem" --key "$1.key")
+}
+
 # member ID HOST [OPTION...]
 member() {
-    nsenter --net="/run/netns/$2" "$CAIRN" node --id "$1" --members "$members" --data-dir "data$1" --profile small --secret-file secret --bootstrap \
+    local -a credentials
+    credentials member-$1
+    nsenter --net="/run/netns/$2" "$CAIRN" node --id "$1" --members "$members" --data-dir "data$1" --profile small "${credentials[@]}" --bootstrap \
         --set "cluster.election.timeout.min=${ELECTION_MS}ms" --set "cluster.election.timeout.max=$((2 * ELECTION_MS))ms" "${@:3}" \
         >"member$1.log" 2>&1 &
     pid[$1]=$!
@@ -86,7 +112,11 @@ await_leader() {
 }
 
 # cairn ARGUMENT...: on the host named client
-cairn() { on client timeout 100 "$CAIRN" "$@" --cluster "$cluster" --secret-file secret 2>>client.log; }
+cairn() {
+    local -a credentials
+    credentials operator
+    on client timeout 100 "$CAIRN" "$@" --cluster "$cluster" "${credentials[@]}" 2>>client.log
+}
 
 # load ROWS VALUE_BYTES: every row is acknowledged
 load() {

@@ -33,6 +33,8 @@ public final class ReplyStatus {
     public static final int MACHINE_FAILED = -73;
     /** The command needs a feature level that the cluster has not reached; nothing was done. */
     public static final int UNSUPPORTED = -74;
+    /** The client's certificate lacks the role for this operation; nothing was done. */
+    public static final int PERMISSION_DENIED = -75;
 
     private ReplyStatus() {
     }
@@ -54,6 +56,7 @@ public final class ReplyStatus {
             case READ_ONLY -> "READ_ONLY";
             case MACHINE_FAILED -> "MACHINE_FAILED";
             case UNSUPPORTED -> "UNSUPPORTED";
+            case PERMISSION_DENIED -> "PERMISSION_DENIED";
             default -> ApplyStatus.name(status);
         };
     }
@@ -78,6 +81,7 @@ public final class ReplyStatus {
             case READ_ONLY -> "this client only reads; send commands through one that reads from the leader";
             case MACHINE_FAILED -> "the state machine threw an exception at this request, nothing was done; the error log of the node has it";
             case UNSUPPORTED -> "not every member is known to understand this command, nothing was done; upgrade and start all members";
+            case PERMISSION_DENIED -> "the client's certificate lacks the role for this, nothing was done; commands need OU=write or OU=admin";
             default -> status <= ApplyStatus.USER_ERROR_FIRST ? "the state machine refused it, with a status of its own" :
                 ApplyStatus.explain(status);
         };

@@ -389,7 +389,7 @@ public final class ConfigKeys {
 
     /** Whether a member that other machines reach may go without a secret. */
     public static final ConfigKey CLUSTER_INSECURE = register(ConfigKey.bool("cluster.insecure", "false")
-        .doc("Let a member listen on an address that is not loopback without a secret.")
+        .doc("Let a member listen on an address that is not loopback without a secret or required TLS.")
         .cost("Anyone who can reach its ports can read and write all data."));
 
     /** Whether members prove themselves to each other: a {@link MembersProof}. */
@@ -403,6 +403,12 @@ public final class ConfigKeys {
     public static final ConfigKey CLUSTER_SECRETS_ACCEPTED = register(ConfigKey.text("cluster.secrets.accepted", "")
         .doc("Comma-separated files with additional secrets that this member accepts from clients and members while the cluster's secret is rotated.")
         .cost("Anyone who knows one of them has access."));
+
+    /** Whether a member uses TLS: a {@link TlsMode}. */
+    public static final ConfigKey TLS_MODE = register(ConfigKey.choice("tls.mode", TlsMode.class, TlsMode.AUTO)
+        .doc("require accepts only TLS from members and clients, accept allows clear text too (for a migration), off disables TLS. auto means " +
+            "off without certificates; with them require, or accept on an existing data directory that was not last started with require.")
+        .cost("A few microseconds and about 1.3 KB of garbage for each message that is sent or received."));
 
     /** Bytes per second of a snapshot to another member. */
     public static final ConfigKey CLUSTER_SNAPSHOT_RATE = register(

@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.net.tls.MemberTls;
 import io.cairn.engine.node.events.ErrorWatch;
 import io.cairn.engine.node.events.EventLog;
 import io.cairn.engine.node.events.LifeEvents;
@@ -79,6 +80,7 @@ public final class EngineMonitor implements AutoCloseable {
     private long unrepairableRecorded;
     private boolean isClockFar;
     private volatile boolean running;
+    private MemberTls tls = MemberTls.off();
     /** Guarded by this object, as is every use of the counters on a thread that nobody waits for before they are unmapped. */
     private boolean closed;
     private long lastErrorCount;
@@ -158,6 +160,11 @@ public final class EngineMonitor implements AutoCloseable {
 
     public EngineStatistics statistics() {
         return statistics;
+    }
+
+    /** Called before the pipeline is observed. */
+    public void observe(final MemberTls observedTls) {
+        tls = observedTls;
     }
 
     /**
@@ -348,6 +355,7 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.CLIENT_CONNECTIONS_REFUSED, counts.clientConnectionsRefused.get());
         set(EngineCounter.MEMBER_MESSAGES_REFUSED, counts.memberMessagesRefused.get());
         set(EngineCounter.DATAGRAMS_REFUSED, counts.datagramsRefused.get());
+        publishTls();
         set(EngineCounter.SNAPSHOT_SENT_BYTES, counts.snapshotBytesSent.get());
         set(EngineCounter.INCREMENTS_SENT, counts.incrementsSent.get());
         set(EngineCounter.INCREMENT_SENT_BYTES, counts.incrementBytesSent.get());
@@ -383,6 +391,17 @@ public final class EngineMonitor implements AutoCloseable {
             ErrorLogReader.read(counters.errorLog().buffer(), (count, first, last, text) -> errors.add(text.lines().findFirst().orElse("")));
         }
         return errors;
+    }
+
+    private void publishTls() {
+        set(EngineCounter.ACCESS_REFUSALS, tls.refusals().total());
+        if (tls.service() != null) {
+            set(EngineCounter.TLS_MODE, tls.isRequired() ? 2 : 1);
+            set(EngineCounter.TLS_EXPIRY, tls.service().timeToExpiryNs());
+            set(EngineCounter.TLS_HANDSHAKES, tls.service().handshakeCount());
+            set(EngineCounter.TLS_KEY_UPDATES, tls.service().keyUpdateCount());
+            set(EngineCounter.CLEAR_TEXT_PEERS, tls.clearTextPeers());
+        }
     }
 
     private void set(final EngineCounter counter, final long value) {

@@ -138,6 +138,18 @@ public enum EngineCounter {
     DATAGRAMS_REFUSED(1134, Kind.COUNTER, Unit.NONE,
         "Datagrams from unauthenticated peers dropped: no free stream slot, malformed, or for another peer's stream."),
 
+    /** The mode in force, never {@code auto}. */
+    TLS_MODE(1135, Kind.GAUGE, Unit.NONE, "Use of TLS: 0 off, 1 accept, 2 require."),
+    /** Negative once it has expired. */
+    TLS_EXPIRY(1136, Kind.GAUGE, Unit.NANOSECONDS, "Time until this member's certificate or its CA expires; 0 without TLS."),
+    /** With members and clients. */
+    TLS_HANDSHAKES(1137, Kind.COUNTER, Unit.NONE, "TLS handshakes in which this member authenticated its peer."),
+    /** The JDK replaces a key after 128 GiB. */
+    TLS_KEY_UPDATES(1138, Kind.COUNTER, Unit.NONE, "Times that a TLS session replaced its keys."),
+    /** Must be 0 on every member before {@code tls.mode=require}. */
+    CLEAR_TEXT_PEERS(1139, Kind.GAUGE, Unit.NONE, "With tls.mode=accept, the members and client connections that do not use TLS."),
+    /** The log has the causes, at a bounded rate. */
+    ACCESS_REFUSALS(1140, Kind.COUNTER, Unit.NONE, "Peers refused for their certificate or secret, and operations denied for lack of a role."),
     /** Size of the log on disk. */
     LOG_DISK(1080, Kind.GAUGE, Unit.BYTES, "Size of the log on disk, prepared and spare segments included."),
     /** Bytes appended. */

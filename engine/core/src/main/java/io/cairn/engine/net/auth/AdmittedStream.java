@@ -20,6 +20,7 @@ final class AdmittedStream {
     private final FrameChecker checker;
     private final long admittedNs;
     private volatile boolean isProven;
+    private volatile boolean isReleased;
     private long heardNs;
     private boolean isDismissed;
     private boolean isAsked;
@@ -70,9 +71,14 @@ final class AdmittedStream {
         isDismissed = true;
     }
 
+    /** Any thread: the driver has released its memory before the timeout, because the sender ended the stream. */
+    void release() {
+        isReleased = true;
+    }
+
     /** Its memory is free again. Once true it stays so, since nothing of it is heard any more. */
     boolean isGone(final long nowNs) {
-        return nowNs - heardNs > GONE_NS;
+        return isReleased || nowNs - heardNs > GONE_NS;
     }
 
     boolean takes(final DataHeaderFlyweight frames, final int length) {

@@ -55,6 +55,15 @@ public final class Gate {
         return new Gate(authenticator, authenticator != null, isProofRequired);
     }
 
+    /**
+     * For a member that requires TLS, which guards all ports.
+     *
+     * @param authenticator null, unless it also has a secret to make admission tokens with.
+     */
+    public static Gate ofTlsMember(final Authenticator authenticator) {
+        return new Gate(authenticator, true, true);
+    }
+
     /** @return whether there is a secret to make passes with. */
     public boolean hasPasses() {
         return !keys.isEmpty();
@@ -103,6 +112,14 @@ public final class Gate {
     /** Sequencer: a sealed message that is new came in this session, at the port for short ones. */
     public void onMemberProven(final int sessionId) {
         prove(members, sessionId);
+    }
+
+    /** Conductor: the driver has released the memory of that session, so its slot is free. */
+    public void onReleased(final Port port, final int sessionId) {
+        final PendingStreams room = port == Port.CLIENTS ? clients : port == Port.CONTROL ? members : null;
+        if (room != null) {
+            room.release(sessionId);
+        }
     }
 
     private static void prove(final PendingStreams room, final int sessionId) {

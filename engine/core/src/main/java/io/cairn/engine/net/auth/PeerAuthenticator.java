@@ -207,6 +207,11 @@ public final class PeerAuthenticator {
         return HandshakeCodec.isHandshake(buffer, offset, length);
     }
 
+    /** @return the member that a message which {@link #isHandshake} claims to be from, 0 to 255. */
+    public static int senderOf(final DirectBuffer buffer, final int offset) {
+        return HandshakeCodec.from(buffer, offset);
+    }
+
     /**
      * Take a question or an answer.
      *

@@ -8,9 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The streams of one port that came without a pass, and how many of them may be there that have not proven themselves: {@link #PLACES}, half of them
- * from one host, in a quarter of the room that is free and at most {@link #BYTES_MAX}. One that is alone may have all but the last of that room.
- * Where somebody finds no place, all are dismissed that have had their time; their places are free when their memory is.
+ * The streams of one port that came without an admission token. At most {@link #PLACES} of them may be unauthenticated, in a quarter of the free
+ * memory and at most {@link #BYTES_MAX}; a single one may take nearly all free memory. A host gets a slot only while it holds fewer than remain
+ * free, so a few hosts that keep failing to authenticate cannot take them all. When a stream is refused, those that have had their time are
+ * dropped, and their slots are free once the driver has released their memory.
  *
  * <p>Owner: the driver's receiver; {@link #prove} by the Sequencer.
  */
@@ -50,7 +51,7 @@ final class PendingStreams implements PortGate.Admission {
                 takenBytes += bytes(stream);
             }
         }
-        if (places < PLACES && placesOfHost < PLACES / 2 && fits(takenBytes, bytes(newcomer))) {
+        if (placesOfHost < PLACES - places && fits(takenBytes, bytes(newcomer))) {
             streams = ArrayUtil.add(streams, newcomer);
             return true;
         }
@@ -79,6 +80,15 @@ final class PendingStreams implements PortGate.Admission {
             }
         }
         return false;
+    }
+
+    /** Any thread. */
+    void release(final int sessionId) {
+        for (final AdmittedStream stream : streams) {
+            if (stream.sessionId() == sessionId && !stream.isProven()) {
+                stream.release();
+            }
+        }
     }
 
     /** Nothing happens for a session that came with a pass. */

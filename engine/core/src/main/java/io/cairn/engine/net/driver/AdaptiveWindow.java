@@ -16,6 +16,7 @@ final class AdaptiveWindow implements CongestionControl {
 
     private static final int GROWTH_SHARE = 8;
 
+    private final Runnable onClosed;
     private final int lengthMin;
     private final int lengthMax;
     private int length;
@@ -25,7 +26,9 @@ final class AdaptiveWindow implements CongestionControl {
     /** Gaps before this position belong to the loss that has halved the window already. */
     private long recoveryPosition = Long.MIN_VALUE;
 
-    AdaptiveWindow(final int lengthMax) {
+    /** @param onClosed run when the driver releases the stream's image. */
+    AdaptiveWindow(final int lengthMax, final Runnable onClosed) {
+        this.onClosed = onClosed;
         this.lengthMax = lengthMax;
         lengthMin = Math.min(LENGTH_MIN, lengthMax);
         length = lengthMin;
@@ -85,6 +88,6 @@ final class AdaptiveWindow implements CongestionControl {
 
     @Override
     public void close() {
-        // Holds no resources.
+        onClosed.run();
     }
 }

@@ -202,6 +202,13 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     @Override
+    public void abandon(final int sessionId) {
+        if (sockets != null) {
+            sockets.abandon(sessionId);
+        }
+    }
+
+    @Override
     public PathFaults pathFaults() {
         return pathFaults;
     }

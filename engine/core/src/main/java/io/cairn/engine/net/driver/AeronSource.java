@@ -49,4 +49,16 @@ public interface AeronSource {
     default Sleeper sleeper() {
         return null;
     }
+
+    /** Before a UDP publication that is not connected is closed: an embedded driver stops asking the peer for its stream. */
+    default void abandon(final int sessionId) {
+    }
+
+    /** Any thread: ends the owner's sleep on the sockets. An owner that does not sleep there polls. */
+    default void wake() {
+        final Sleeper sleeper = sleeper();
+        if (sleeper != null) {
+            sleeper.wake();
+        }
+    }
 }

@@ -10,6 +10,8 @@ import io.cairn.wal.io.Fallbacks;
 import org.agrona.concurrent.status.AtomicCounter;
 
 import java.io.File;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Makes the sockets of one embedded media driver: {@link ReceivingSocket} and {@link SendingSocket} in place of Aeron's own.
@@ -28,6 +30,7 @@ final class DriverSockets {
     /** Null where sockets cannot be shared. */
     private final ControlFrameQueue controlFrames;
     private final ReceivingSocket[] shared = new ReceivingSocket[SharedSockets.COUNT];
+    private final Set<Integer> abandoned = ConcurrentHashMap.newKeySet();
     /** Set before a member opens a port; 0 on a client. */
     private volatile int basePort;
     private volatile int mtuLength;
@@ -49,7 +52,8 @@ final class DriverSockets {
             .socketSndbufLength(buffers.sendBytes())
             .initialWindowLength(buffers.receiveBytes())
             .congestControlSupplier((id, channel, stream, session, termLength, mtu, control, source, clock, ofDriver, counters) ->
-                new AdaptiveWindow(Configuration.receiverWindowLength(termLength, buffers.receiveBytes())))
+                new AdaptiveWindow(Configuration.receiverWindowLength(termLength, buffers.receiveBytes()),
+                    () -> gate.onReleased(purposeOf(channel), session)))
             .receiveChannelEndpointSupplier(this::newReceivingSocket)
             .sendChannelEndpointSupplier(this::newSendingSocket);
     }
@@ -61,13 +65,22 @@ final class DriverSockets {
     }
 
     /** Any thread. */
+    void abandon(final int sessionId) {
+        abandoned.add(sessionId);
+    }
+
+    /** Any thread. */
     boolean canShare() {
         return controlFrames != null;
     }
 
+    private Gate.Port purposeOf(final UdpChannel channel) {
+        return TransportChannels.purposeOf(channel.remoteData().getPort() - basePort);
+    }
+
     private ReceivingSocket newReceivingSocket(
         final UdpChannel channel, final DataPacketDispatcher dispatcher, final AtomicCounter status, final MediaDriver.Context context) {
-        final Gate.Port purpose = TransportChannels.purposeOf(channel.remoteData().getPort() - basePort);
+        final Gate.Port purpose = purposeOf(channel);
         final boolean isShared = canShare() && purpose == Gate.Port.CLIENTS;
         final ReceivingSocket socket = new ReceivingSocket(
             channel, dispatcher, status, context, watch, gate.open(purpose, directory::getUsableSpace),
@@ -80,6 +93,6 @@ final class DriverSockets {
 
     private SendingSocket newSendingSocket(final UdpChannel channel, final AtomicCounter status, final MediaDriver.Context context) {
         final int number = SharedSockets.numberOfPublication(channel);
-        return new SendingSocket(channel, status, context, token, number == SharedSockets.NONE ? null : shared[number], faults);
+        return new SendingSocket(channel, status, context, token, number == SharedSockets.NONE ? null : shared[number], faults, abandoned);
     }
 }

@@ -108,6 +108,11 @@ public final class HostAddresses {
         return place(host, endpoint);
     }
 
+    /** @return an instance with the same name server that knows no address. */
+    HostAddresses emptyCopy() {
+        return new HostAddresses(lookup, clock);
+    }
+
     /** Ends the threads now, or when their name server answers. Known addresses stay. */
     public void close() {
         threads.shutdown();

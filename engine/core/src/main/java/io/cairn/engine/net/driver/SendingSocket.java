@@ -2,6 +2,7 @@ package io.cairn.engine.net.driver;
 
 import io.aeron.driver.Configuration;
 import io.aeron.driver.MediaDriver;
+import io.aeron.driver.NetworkPublication;
 import io.aeron.driver.media.SendChannelEndpoint;
 import io.aeron.driver.media.UdpChannel;
 import io.aeron.protocol.HeaderFlyweight;
@@ -14,6 +15,7 @@ import org.agrona.concurrent.status.AtomicCounter;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.Set;
 
 /**
  * The way from an embedded media driver to one destination, through a socket of its own or a {@linkplain SharedSockets shared} one. It shows an
@@ -35,6 +37,9 @@ final class SendingSocket extends SendChannelEndpoint {
     private final ByteBuffer datagram = ByteBuffer.allocate(SETUP_LENGTH + AdmissionToken.LENGTH);
     private final UnsafeBuffer view = new UnsafeBuffer(datagram);
     private final byte[][] setups = new byte[REMEMBERED][SETUP_LENGTH];
+    /** The sessions whose setup is no longer sent. Added to by the client's thread. */
+    private final Set<Integer> abandoned;
+    private final SetupFlyweight setupView = new SetupFlyweight();
     private final long[] sentNs = new long[REMEMBERED];
     private long setupCount;
     private long ticket;
@@ -46,8 +51,10 @@ final class SendingSocket extends SendChannelEndpoint {
         final MediaDriver.Context context,
         final AdmissionToken pass,
         final ReceivingSocket shared,
-        final PathFaults faults) {
+        final PathFaults faults,
+        final Set<Integer> abandoned) {
         super(channel, status, context);
+        this.abandoned = abandoned;
         this.pass = pass;
         this.shared = shared;
         this.faults = faults;
@@ -74,9 +81,19 @@ final class SendingSocket extends SendChannelEndpoint {
     }
 
     @Override
+    public void unregisterForSend(final NetworkPublication publication) {
+        super.unregisterForSend(publication);
+        abandoned.remove(publication.sessionId());
+    }
+
+    @Override
     public int send(final ByteBuffer buffer) {
-        if (pass == null || buffer.remaining() != SETUP_LENGTH ||
-            buffer.get(buffer.position() + HeaderFlyweight.TYPE_FIELD_OFFSET) != HeaderFlyweight.HDR_TYPE_SETUP) {
+        final boolean isSetup = buffer.remaining() == SETUP_LENGTH &&
+            buffer.get(buffer.position() + HeaderFlyweight.TYPE_FIELD_OFFSET) == HeaderFlyweight.HDR_TYPE_SETUP;
+        if (isSetup && isAbandoned(buffer)) {
+            return SETUP_LENGTH;
+        }
+        if (pass == null || !isSetup) {
             detector.onSent(buffer.remaining());
             return transmit(buffer);
         }
@@ -84,6 +101,15 @@ final class SendingSocket extends SendChannelEndpoint {
         buffer.get(setups[slot]);
         sentNs[slot] = clock.nanoTime();
         return Math.min(SETUP_LENGTH, sendWithPass(setups[slot]));
+    }
+
+    /**
+     * A closed publication that never connected repeats its setup for some seconds. If a member admitted it, it would take one of the few slots for
+     * unauthenticated streams from a client that is still trying.
+     */
+    private boolean isAbandoned(final ByteBuffer setup) {
+        setupView.wrap(setup, setup.position(), SETUP_LENGTH);
+        return !abandoned.isEmpty() && abandoned.contains(setupView.sessionId());
     }
 
     private int sendWithPass(final byte[] setup) {

@@ -110,7 +110,7 @@ public final class TransportChannels {
             return ipc || hosts[id] != null;
         }
         final int port = Endpoints.port(endpoint);
-        if (port < 1 || port > PORT_MAX - PORTS) {
+        if (!isMemberPort(port)) {
             throw new IllegalArgumentException("member " + id + " has the endpoint '" + endpoint +
                 "': write HOST:PORT, with ten free ports from PORT on" + Endpoints.hint(endpoint));
         }
@@ -177,6 +177,21 @@ public final class TransportChannels {
      */
     public static String withDrawnSession(final String channel) {
         return channel.startsWith(CommonContext.IPC_CHANNEL) ? channel : ChannelUri.addSessionId(channel, SESSIONS.nextInt());
+    }
+
+    /** @return true if a member's ports can begin at this one. */
+    public static boolean isMemberPort(final int port) {
+        return port >= 1 && port <= PORT_MAX - PORTS;
+    }
+
+    /** @return true if all members are inside one media driver. */
+    public boolean isSharedMemory() {
+        return ipc;
+    }
+
+    /** @return channels with the same settings that know no endpoint and no address. */
+    public TransportChannels emptyCopy() {
+        return new TransportChannels(addresses.emptyCopy(), ipc, controlTermLength, logTermLength, mtuLength);
     }
 
     public String controlOf(final int id) {

@@ -3,8 +3,10 @@ package io.cairn.engine.net.peer;
 import io.aeron.Aeron;
 import io.aeron.ExclusivePublication;
 import io.aeron.FragmentAssembler;
+import io.aeron.Image;
 import io.aeron.Publication;
 import io.aeron.Subscription;
+import io.aeron.driver.Receiver;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
@@ -12,6 +14,7 @@ import io.cairn.engine.net.auth.AuthenticatedStream;
 import io.cairn.engine.net.auth.PeerAuthenticator;
 import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.raft.Membership;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
@@ -41,6 +44,9 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     private final FragmentHandler handler;
     /** Null where members prove nothing to each other. */
     private final PeerAuthenticator guard;
+    /** Null if TLS is off. */
+    private final PeerTls tls;
+    private final boolean isTlsRequired;
     private final UnsafeBuffer sealedPrefix = new UnsafeBuffer(new byte[AuthenticatedStream.SEAL_LENGTH + PREFIX_LENGTH_MAX]);
     private final PeerLink[] links = new PeerLink[Membership.MEMBERS_MAX];
     private final AtomicReferenceArray<ExclusivePublication> publications = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
@@ -53,13 +59,16 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     private Subscription polled;
     private Receiver receiver;
 
-    AeronTransferChannel(final TransportChannels channels, final int selfId, final PeerAuthenticator guard) {
+    AeronTransferChannel(
+        final TransportChannels channels, final int selfId, final PeerAuthenticator guard, final PeerTls tls, final boolean isTlsRequired) {
+        this.tls = tls;
+        this.isTlsRequired = isTlsRequired;
         this.channels = channels;
         this.selfId = selfId;
         this.guard = guard;
         final FragmentHandler whole = guard == null ? this::onMessage : this::onGuarded;
         assembler = new FragmentAssembler(whole, ASSEMBLED_LENGTH_MIN, true);
-        handler = guard == null ? assembler : this::onFragment;
+        handler = this::onFragment;
     }
 
     /** Sequencer: there is a driver. */
@@ -119,16 +128,23 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             polled = from;
         }
         receiver = to;
-        return from == null ? 0 : from.poll(handler, limit);
+        final int work = tls == null ? 0 : tls.transfers().doWork(publications, to, System.nanoTime());
+        return work + (from == null ? 0 : from.poll(handler, limit));
     }
 
     /** Before anything is put together. */
     private void onFragment(final DirectBuffer buffer, final int offset, final int length, final Header header) {
+        if ((header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.UNFRAGMENTED && TlsFrame.isFrame(buffer, offset, length)) {
+            if (tls != null) {
+                tls.transfers().receiver().onFrame(buffer, offset, length, (Image)header.context(), System.nanoTime());
+            }
+            return;
+        }
         final boolean isBegin = (header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.BEGIN_FRAG_FLAG;
-        final boolean isKept = !isBegin ||
+        final boolean isKept = !isBegin || guard == null ||
             (AuthenticatedStream.isSealed(buffer, offset, length) ? guard.snapshots().begins(buffer, offset, length) :
                 guard.takesPlain(guard.snapshots()));
-        if (isKept) {
+        if (isKept && !isTlsRequired) {
             assembler.onFragment(buffer, offset, length, header);
         }
     }
@@ -163,6 +179,9 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
                 wanted = wanted | 1L << member;
             }
             return false;
+        }
+        if (tls != null && !tls.sendsClearText(member)) {
+            return tls.transfers().send(member, publication, prefix, prefixLength, data, dataOffset, dataLength);
         }
         final boolean isPlain = guard == null || guard.sendsPlain(member);
         if (!isPlain && (!guard.snapshots().isKeyed(member) || publication.availableWindow() <= 0 && !publication.isClosed())) {

@@ -3,11 +3,14 @@ package io.cairn.engine.net.peer;
 import io.aeron.Aeron;
 import io.aeron.ControlledFragmentAssembler;
 import io.aeron.ExclusivePublication;
+import io.aeron.Image;
 import io.aeron.Publication;
 import io.aeron.Subscription;
+import io.aeron.driver.Receiver;
 import io.aeron.exceptions.AeronException;
 import io.aeron.logbuffer.BufferClaim;
 import io.aeron.logbuffer.ControlledFragmentHandler;
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
 import io.cairn.engine.cluster.membership.Hello;
@@ -16,29 +19,28 @@ import io.cairn.engine.net.auth.PeerAuthenticator;
 import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.driver.Sleeper;
 import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.net.tls.MemberTls;
+import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.SystemNanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.util.Arrays;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 
 /**
- * Members over Aeron: to every peer two exclusive unicast publications, one for what is short and waits for nobody, one for AppendEntries; for this
- * member two subscriptions. AppendEntries and heartbeats share a stream, so that a heartbeat never overtakes the entries before it.
+ * Carries Raft messages over Aeron. Each peer gets two unicast publications: the control stream for short messages, and the log stream for
+ * AppendEntries. Heartbeats use the log stream, so that they never overtake entries.
  *
- * <p>Whoever is not connected or has no room is passed over: the core keeps what is due and it is tried again in a later cycle. Images come and go;
- * what is lost with one is found by the core, which checks term, previous index and checksums of every message.
+ * <p>A send to a peer that is not connected or is back pressured returns false, and Raft retries in a later cycle. Messages that are lost with an
+ * image, or dropped because they are not authentic, are ordinary losses to Raft.
  *
- * <p>Where the cluster has a secret every message stands behind a seal ({@link PeerAuthenticator}), and what is not sealed as it should be is
- * dropped, which to the core is a loss like any other. Without one the bytes are those of {@link MessageCodec} and {@link HelloCodec} alone.
+ * <p>A message travels in a TLS session ({@link PeerTls}), with a MAC if the cluster has a secret ({@link PeerAuthenticator}), or as the plain bytes
+ * of {@link MessageCodec} and {@link HelloCodec}.
  *
- * <p>Owner: the Sequencer's thread, which also runs the client's conductor, and the driver where it is an invoked one.
+ * <p>Owner: the Sequencer's thread, which also runs the Aeron client's conductor and an invoked media driver.
  */
 public final class AeronTransport implements Transport {
     private static final int LOG_FRAGMENTS_SHARE = 2;
@@ -47,48 +49,41 @@ public final class AeronTransport implements Transport {
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 16;
     /** A follower hears its leader only when a message is complete, so on a slow path a batch must arrive well within an election timeout. */
     private static final int BATCH_BYTES_MAX = 64 << 10;
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** Eight introductions. */
-    private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final int ANY_MEMBER = -1;
+    private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
 
     private final AeronSource source;
     private final NanoClock clock;
     private final MessageCodec codec;
     private final int selfId;
     private final TransportChannels channels;
-    private final PeerLink[] controlLinks = new PeerLink[Membership.MEMBERS_MAX];
-    private final PeerLink[] logLinks = new PeerLink[Membership.MEMBERS_MAX];
+    private final PeerLinks links;
     private final AeronTransferChannel transferChannel;
     private final ControlledFragmentAssembler assembler;
     private final BufferClaim claim = new BufferClaim();
     /** Null where members prove nothing to each other. */
     private final PeerAuthenticator guard;
+    /** Null if TLS is off. */
+    private final PeerTls tls;
+    private final MemberTls memberTls;
+    private final PeerNotices notices = new PeerNotices();
     private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[AuthenticatedStream.SEAL_LENGTH + MessageCodec.PREFIX_LENGTH]);
     private final Message message = new Message();
     private final RecordRun records = new RecordRun();
-    private final ControlledFragmentHandler controlHandler;
-    private final ControlledFragmentHandler logHandler;
+    private final ControlledFragmentHandler controlHandler = (buffer, offset, length, header) -> onFragment(true, buffer, offset, length, header);
+    private final ControlledFragmentHandler logHandler = (buffer, offset, length, header) -> onFragment(false, buffer, offset, length, header);
     private final HelloCodec introductionCodec = new HelloCodec();
     private final Hello introduction = new Hello();
-    /** Where the links of a member lead, and the endpoint that this place was found by. */
-    private final String[] linkedTo = new String[Membership.MEMBERS_MAX];
-    private final String[] linkedAs = new String[Membership.MEMBERS_MAX];
-    /** When each member last introduced itself, and when it last did so without saying that it does not hear this one. */
-    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
-    private final long[] reachedNs = new long[Membership.MEMBERS_MAX];
-    private long lookedNs;
     private long nowNs;
     private Aeron aeron;
     /** Where the fragment came from that is being looked at. */
-    private Object image;
+    private Image image;
     private long position;
     private Subscription controlSubscription;
     private Subscription logSubscription;
     private Receiver receiver;
     private RuntimeException receiverFailure;
-    private long linked;
-    private long members;
-    private long guests;
+    private long clearTextRefusedCount;
 
     /**
      * @param source   of the client whose conductor is invoked by this transport, closed by its owner.
@@ -96,18 +91,16 @@ public final class AeronTransport implements Transport {
      * @param selfId   this member.
      * @param channels where members are.
      * @param guard    seals and judges messages; null where members prove nothing to each other.
+     * @param endpoint HOST:PORT at which other members reach this one; null if it has none.
      */
     public AeronTransport(
-        final AeronSource source, final MessageCodec codec, final int selfId, final TransportChannels channels, final PeerAuthenticator guard) {
-        this(source, codec, selfId, channels, guard, SystemNanoClock.INSTANCE);
-    }
-
-    AeronTransport(
         final AeronSource source,
         final MessageCodec codec,
         final int selfId,
         final TransportChannels channels,
         final PeerAuthenticator guard,
+        final MemberTls memberTls,
+        final String endpoint,
         final NanoClock clock) {
         this.source = source;
         this.codec = codec;
@@ -115,16 +108,19 @@ public final class AeronTransport implements Transport {
         this.channels = channels;
         this.clock = clock;
         this.guard = guard;
+        this.memberTls = memberTls;
         nowNs = clock.nanoTime();
-        Arrays.fill(heardNs, nowNs);
-        Arrays.fill(reachedNs, nowNs);
-        lookedNs = nowNs;
-        transferChannel = new AeronTransferChannel(channels, selfId, guard);
-        final ControlledFragmentHandler plain = this::onFragment;
-        assembler = new ControlledFragmentAssembler(guard == null ? plain : this::onLogMessage, ASSEMBLED_LENGTH_MIN, true);
-        controlHandler = guard == null ? plain : this::onControlFragment;
-        logHandler = guard == null ? assembler : this::onLogFragment;
+        links = new PeerLinks(selfId, channels, this::onUnlinked, nowNs);
+        final TlsStream control = new TlsStream(
+            TlsStream.CONTROL, selfId, Objects.requireNonNullElse(endpoint, ""), channels.isSharedMemory(), memberTls, notices, source::wake);
+        tls = memberTls.service() == null ? null : new PeerTls(control, links, source.gate(), this::onDecrypted, nowNs);
+        transferChannel = new AeronTransferChannel(channels, selfId, guard, tls, memberTls.isRequired());
+        assembler = new ControlledFragmentAssembler(this::onLogMessage, ASSEMBLED_LENGTH_MIN, true);
         listen();
+    }
+
+    private void onUnlinked(final int id) {
+        transferChannel.unlink(id);
     }
 
     private void listen() {
@@ -132,6 +128,7 @@ public final class AeronTransport implements Transport {
         logSubscription = source.subscribe(channels.logOf(selfId), channels.logStreamOf(selfId));
         transferChannel.listen(source);
         aeron = source.current();
+        links.attach(aeron);
     }
 
     /**
@@ -142,7 +139,7 @@ public final class AeronTransport implements Transport {
     private boolean isOnline() {
         final Aeron now = source.current();
         if (now != aeron) {
-            link(0);
+            detach();
             assembler.clear();
             transferChannel.forget();
             aeron = null;
@@ -153,10 +150,16 @@ public final class AeronTransport implements Transport {
         return aeron != null;
     }
 
+    private void detach() {
+        links.attach(null);
+        if (tls != null) {
+            tls.clear();
+        }
+    }
+
     private void listenAgain() {
         try {
             listen();
-            link(members | guests);
         } catch (final AeronException ex) {
             // The source knows, and has another client later.
             transferChannel.forget();
@@ -168,47 +171,12 @@ public final class AeronTransport implements Transport {
         if (configuration.clusterId() != 0) {
             codec.clusterId(configuration.clusterId());
         }
-        long wanted = 0;
-        for (long rest = configuration.membership().members() & ~(1L << selfId); rest != 0; rest &= rest - 1) {
-            final int id = Long.numberOfTrailingZeros(rest);
-            if (isReachable(id, configuration.endpoint(id))) {
-                wanted |= 1L << id;
-            }
-        }
-        members = wanted;
-        relink();
-    }
-
-    /** Without a driver it waits until there is one. */
-    private void relink() {
-        if (aeron != null) {
-            link(members | guests);
-        }
+        links.configure(configuration);
     }
 
     @Override
     public void meet(final int id, final String endpoint) {
-        final long bit = 1L << id;
-        if (id == selfId || (members & bit) != 0) {
-            return;
-        }
-        final String place = endpoint == null || endpoint.isEmpty() ? null : endpoint;
-        if ((guests & bit) != 0 && (place == null || place.equals(channels.endpoint(id)))) {
-            return;
-        }
-        if (isReachable(id, place)) {
-            guests |= bit;
-            relink();
-        }
-    }
-
-    /** What a stranger says of itself may be nonsense, and so may what somebody was told to say of a member. */
-    private boolean isReachable(final int id, final String endpoint) {
-        try {
-            return channels.endpoint(id, endpoint);
-        } catch (final IllegalArgumentException ex) {
-            return false;
-        }
+        links.meet(id, endpoint);
     }
 
     @Override
@@ -221,45 +189,6 @@ public final class AeronTransport implements Transport {
         return codec.clusterId();
     }
 
-    private void link(final long wanted) {
-        for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
-            final long bit = 1L << id;
-            final String place = (wanted & bit) == 0 ? null : placeOf(id);
-            if ((linked & bit) != 0 && !linkedTo[id].equals(place)) {
-                controlLinks[id].close();
-                logLinks[id].close();
-                controlLinks[id] = null;
-                logLinks[id] = null;
-                transferChannel.unlink(id);
-                linked &= ~bit;
-            }
-            if (place != null && (linked & bit) == 0) {
-                linkedTo[id] = place;
-                linkedAs[id] = channels.endpoint(id);
-                controlLinks[id] = new PeerLink(aeron, channels.controlOf(id), channels.controlStreamOf(id));
-                logLinks[id] = new PeerLink(aeron, channels.logOf(id), channels.logStreamOf(id));
-                linked |= bit;
-            }
-        }
-    }
-
-    /**
-     * A member that is reached stays where it is, whatever a name server says; the address of one that is not is looked up again and again. A
-     * connected link proves too little, since another member may listen at that address now.
-     */
-    private String placeOf(final int id) {
-        final boolean isReached = isConnected(id) && nowNs - reachedNs[id] < SILENCE_NS;
-        return isReached && Objects.equals(linkedAs[id], channels.endpoint(id)) ? linkedTo[id] : channels.place(id);
-    }
-
-    /** Names are looked up elsewhere, and hosts come back at other addresses. */
-    private void lookForMoved() {
-        if (nowNs - lookedNs > LOOK_NS) {
-            lookedNs = nowNs;
-            link(members | guests);
-        }
-    }
-
     @Override
     public int doWork() {
         int work = source.invoke(DRIVER_TURNS);
@@ -267,15 +196,18 @@ public final class AeronTransport implements Transport {
             return work;
         }
         nowNs = clock.nanoTime();
-        lookForMoved();
-        for (long rest = linked; rest != 0; rest &= rest - 1) {
+        work += links.doWork(nowNs) + (tls == null ? 0 : tls.doWork(aeron, nowNs));
+        for (long rest = guard == null ? 0 : links.linked(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            work += controlLinks[id].doWork(nowNs) + logLinks[id].doWork(nowNs);
-            if (guard != null && controlLinks[id].isConnected()) {
+            if (sendsClearText(id) && links.control()[id].isConnected()) {
                 work += say(id, guard.ask(id, nowNs));
             }
         }
-        return work + transferChannel.doWork(linked, nowNs);
+        return work + transferChannel.doWork(links.linked(), nowNs);
+    }
+
+    private boolean sendsClearText(final int member) {
+        return tls == null || tls.sendsClearText(member);
     }
 
     @Override
@@ -285,7 +217,7 @@ public final class AeronTransport implements Transport {
         }
         receiver = to;
         final int work = controlSubscription.controlledPoll(controlHandler, limit) +
-            logSubscription.controlledPoll(logHandler, limit / LOG_FRAGMENTS_SHARE);
+            logSubscription.controlledPoll(logHandler, limit / LOG_FRAGMENTS_SHARE) + (tls == null ? 0 : tls.poll());
         if (receiverFailure != null) {
             throw receiverFailure;
         }
@@ -297,18 +229,62 @@ public final class AeronTransport implements Transport {
         if (length == 0) {
             return 0;
         }
-        final PeerLink link = controlLinks[member];
+        final PeerLink link = links.control()[member];
         link.isTaken(link.publication().offer(guard.encoded(), 0, length));
         return 1;
     }
 
-    private ControlledFragmentHandler.Action onControlFragment(
-        final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        image = header.context();
+    private Action onFragment(final boolean isControl, final DirectBuffer buffer, final int offset, final int length, final Header header) {
+        image = (Image)header.context();
         position = header.position();
+        // A later fragment of a message is user data, and may look like anything.
+        if ((header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.UNFRAGMENTED && TlsFrame.isFrame(buffer, offset, length)) {
+            if (tls == null) {
+                onUnexpectedTls(buffer, offset);
+            }
+            return tls == null || tls.onFrame(isControl, buffer, offset, length, image) ? Action.CONTINUE : Action.ABORT;
+        }
+        if (memberTls.isRequired()) {
+            refuseClearText(buffer, offset, length);
+            return Action.CONTINUE;
+        }
+        return isControl ? onControlFragment(buffer, offset, length, header) : onLogFragment(buffer, offset, length, header);
+    }
+
+    private void onUnexpectedTls(final DirectBuffer buffer, final int offset) {
+        final int from = TlsFrame.from(buffer, offset);
+        if (TlsFrame.kind(buffer, offset) == TlsFrame.OPEN && !TlsFrame.has(buffer, offset, TlsFrame.OPTIONAL) && from < Membership.MEMBERS_MAX &&
+            !notices.isFresh(from, nowNs)) {
+            final String text = "member " + from + " requires TLS, which this member does not use: start it with --cacert, --cert and --key";
+            notices.set(from, text, nowNs);
+            memberTls.refusals().refuse(text);
+        }
+    }
+
+    private void refuseClearText(final DirectBuffer buffer, final int offset, final int length) {
+        clearTextRefusedCount++;
+        final int from = PeerAuthenticator.isHandshake(buffer, offset, length) ? PeerAuthenticator.senderOf(buffer, offset) :
+            decodeIntroduction(buffer, offset, length) ? introduction.from : selfId;
+        if (from != selfId && from < Membership.MEMBERS_MAX) {
+            tls.onClearText(from);
+        }
+    }
+
+    private boolean decodeIntroduction(final DirectBuffer buffer, final int offset, final int length) {
+        return introductionCodec.isIntroduction(buffer, offset, length) && introductionCodec.decode(buffer, offset, length, introduction);
+    }
+
+    private boolean onDecrypted(final int member, final DirectBuffer buffer, final int length) {
+        return receiverFailure == null && onMessage(member, buffer, 0, length) == Action.CONTINUE;
+    }
+
+    private Action onControlFragment(final DirectBuffer buffer, final int offset, final int length, final Header header) {
+        if (guard == null) {
+            return onMessage(ANY_MEMBER, buffer, offset, length);
+        }
         if (PeerAuthenticator.isHandshake(buffer, offset, length)) {
             onHandshake(buffer, offset, length);
-            return ControlledFragmentHandler.Action.CONTINUE;
+            return Action.CONTINUE;
         }
         return onGuarded(guard.control(), buffer, offset, length, header);
     }
@@ -322,45 +298,40 @@ public final class AeronTransport implements Transport {
         if (!guard.isHeard(member, nowNs)) {
             meet(member, PeerAuthenticator.endpointOf(buffer, offset));
         }
-        if (controlLinks[member] != null && controlLinks[member].isConnected()) {
+        if (links.control()[member] != null && links.control()[member].isConnected()) {
             say(member, guard.answer(buffer, offset, nowNs));
         }
     }
 
     /** Before anything is put together. */
-    private ControlledFragmentHandler.Action onLogFragment(
-        final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        image = header.context();
-        position = header.position();
+    private Action onLogFragment(final DirectBuffer buffer, final int offset, final int length, final Header header) {
         final boolean isBegin = (header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.BEGIN_FRAG_FLAG;
-        if (isBegin && !guard.begins(guard.log(), buffer, offset, length)) {
-            return ControlledFragmentHandler.Action.CONTINUE;
+        if (isBegin && guard != null && !guard.begins(guard.log(), buffer, offset, length)) {
+            return Action.CONTINUE;
         }
         return assembler.onFragment(buffer, offset, length, header);
     }
 
-    private ControlledFragmentHandler.Action onLogMessage(
-        final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        return onGuarded(guard.log(), buffer, offset, length, header);
+    private Action onLogMessage(final DirectBuffer buffer, final int offset, final int length, final Header header) {
+        return guard == null ? onMessage(ANY_MEMBER, buffer, offset, length) : onGuarded(guard.log(), buffer, offset, length, header);
     }
 
-    private ControlledFragmentHandler.Action onGuarded(
+    private Action onGuarded(
         final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length, final Header header) {
         if (!AuthenticatedStream.isSealed(buffer, offset, length)) {
-            if (introductionCodec.isIntroduction(buffer, offset, length) && introductionCodec.decode(buffer, offset, length, introduction)) {
+            if (decodeIntroduction(buffer, offset, length)) {
                 guard.onPlain(introduction.from, nowNs);
             }
-            return guard.takesPlain(stream) ? onFragment(buffer, offset, length, header) : ControlledFragmentHandler.Action.CONTINUE;
+            return guard.takesPlain(stream) ? onMessage(ANY_MEMBER, buffer, offset, length) : Action.CONTINUE;
         }
         if (!guard.isGood(stream, buffer, offset, length, image, position, nowNs)) {
-            return ControlledFragmentHandler.Action.CONTINUE;
+            return Action.CONTINUE;
         }
         if (stream == guard.control()) {
             source.gate().onMemberProven(header.sessionId());
         }
-        final ControlledFragmentHandler.Action action =
-            onFragment(buffer, offset + AuthenticatedStream.SEAL_LENGTH, length - AuthenticatedStream.SEAL_LENGTH, header);
-        if (action == ControlledFragmentHandler.Action.ABORT) {
+        final Action action = onMessage(ANY_MEMBER, buffer, offset + AuthenticatedStream.SEAL_LENGTH, length - AuthenticatedStream.SEAL_LENGTH);
+        if (action == Action.ABORT) {
             stream.hold(image, position);
         } else {
             stream.take();
@@ -368,34 +339,38 @@ public final class AeronTransport implements Transport {
         return action;
     }
 
-    private ControlledFragmentHandler.Action onFragment(
-        final DirectBuffer buffer, final int offset, final int length, final Header header) {
+    /** @param sender the member that the message must be from, or {@link #ANY_MEMBER}. */
+    private Action onMessage(final int sender, final DirectBuffer buffer, final int offset, final int length) {
         if (introductionCodec.isIntroduction(buffer, offset, length)) {
-            if (introductionCodec.decode(buffer, offset, length, introduction) && introduction.to == selfId && introduction.from != selfId) {
-                heardNs[introduction.from] = nowNs;
-                reachedNs[introduction.from] = introduction.isUnheard ? reachedNs[introduction.from] : nowNs;
+            if (introductionCodec.decode(buffer, offset, length, introduction) && introduction.to == selfId && introduction.from != selfId &&
+                (sender == ANY_MEMBER || sender == introduction.from)) {
+                links.onIntroduction(introduction);
                 receiver.onIntroduction(introduction);
             }
-            return ControlledFragmentHandler.Action.CONTINUE;
+            return Action.CONTINUE;
         }
-        if (!codec.decode(buffer, offset, length, message, records)) {
-            return ControlledFragmentHandler.Action.CONTINUE;
+        if (!codec.decode(buffer, offset, length, message, records) || sender != ANY_MEMBER && sender != message.from) {
+            return Action.CONTINUE;
         }
         try {
-            return receiver.onMessage(message, records) ? ControlledFragmentHandler.Action.CONTINUE : ControlledFragmentHandler.Action.ABORT;
+            return receiver.onMessage(message, records) ? Action.CONTINUE : Action.ABORT;
         } catch (final RuntimeException ex) {
             // Aeron would keep it to itself, and the member go on behind a log that it could not write.
             receiverFailure = ex;
-            return ControlledFragmentHandler.Action.ABORT;
+            return Action.ABORT;
         }
     }
 
     @Override
     public boolean send(final Message out, final RecordRun run) {
         final boolean isEntries = out.type == Message.APPEND || run.length() > 0;
-        final PeerLink link = isEntries ? logLinks[out.to] : controlLinks[out.to];
+        final PeerLink link = isEntries ? links.log()[out.to] : links.control()[out.to];
         if (link == null || link.publication() == null) {
             return false;
+        }
+        if (!sendsClearText(out.to)) {
+            codec.encodePrefix(out, run, prefix, 0);
+            return tls.send(!isEntries, out.to, prefix, MessageCodec.PREFIX_LENGTH, run.buffer());
         }
         final AuthenticatedStream stream = guard == null || guard.sendsPlain(out.to) ? null : isEntries ? guard.log() : guard.control();
         if (stream != null && !stream.isKeyed(out.to)) {
@@ -416,11 +391,17 @@ public final class AeronTransport implements Transport {
 
     @Override
     public boolean send(final Hello out) {
-        final PeerLink link = controlLinks[out.to];
+        final PeerLink link = links.control()[out.to];
         if (link == null || link.publication() == null) {
             return false;
         }
-        out.isUnheard = nowNs - heardNs[out.to] >= SILENCE_NS;
+        out.isUnheard = links.isSilent(out.to);
+        // Also sent beside clear text, because hearing it is what makes a migrating peer switch to TLS.
+        final boolean isEncrypted = tls != null && tls.send(true, out.to, introductionCodec.encoded(), introductionCodec.encode(out, 0), NO_BODY);
+        return sendsClearText(out.to) && link.publication() != null ? sendClearText(link, out) : isEncrypted;
+    }
+
+    private boolean sendClearText(final PeerLink link, final Hello out) {
         if (guard == null || guard.sendsPlain(out.to)) {
             final int length = introductionCodec.encode(out, 0);
             return link.isTaken(link.publication().offer(introductionCodec.encoded(), 0, length));
@@ -472,7 +453,7 @@ public final class AeronTransport implements Transport {
 
     @Override
     public long reachable() {
-        return linked;
+        return links.linked();
     }
 
     @Override
@@ -488,12 +469,18 @@ public final class AeronTransport implements Transport {
     @Override
     public String notice() {
         final String path = source.pathFaults() == null ? "" : source.pathFaults().betweenMembers(nowNs);
+        for (int id = 0; path.isEmpty() && id < Membership.MEMBERS_MAX; id++) {
+            final String problem = notices.of(id, nowNs);
+            if (problem != null && links.isSilent(id)) {
+                return problem;
+            }
+        }
         return guard == null || !path.isEmpty() ? path : guard.notice(nowNs);
     }
 
     @Override
     public long refusedCount() {
-        return guard == null ? 0 : guard.refusedCount();
+        return clearTextRefusedCount + (guard == null ? 0 : guard.refusedCount()) + (tls == null ? 0 : tls.refusedCount());
     }
 
     @Override
@@ -511,12 +498,12 @@ public final class AeronTransport implements Transport {
      * @return true when it can be reached, as far as is known.
      */
     public boolean isConnected(final int id) {
-        return logLinks[id] != null && logLinks[id].isConnected() && controlLinks[id].isConnected();
+        return links.isConnected(id);
     }
 
     @Override
     public void close() {
-        link(0);
+        detach();
         transferChannel.close();
         controlSubscription.close();
         logSubscription.close();

@@ -4,7 +4,12 @@ import io.aeron.Aeron;
 import io.aeron.ExclusivePublication;
 import io.aeron.Publication;
 import io.aeron.exceptions.AeronException;
+import io.aeron.protocol.DataHeaderFlyweight;
+import io.cairn.engine.net.driver.Datagrams;
 import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.net.tls.FrameSink;
+import io.cairn.engine.net.tls.PublicationSink;
+import org.agrona.DirectBuffer;
 
 import java.util.concurrent.TimeUnit;
 
@@ -19,7 +24,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Deaf is one that takes nothing: nobody is connected, or nobody reads. Mostly the peer is down. But a driver that failed once to make the memory
  * for what a session sends, for want of room say, passes over that session for ever: only another one, which is another publication, is heard again.
  */
-final class PeerLink implements AutoCloseable {
+final class PeerLink implements FrameSink, AutoCloseable {
+    /** What a message may have in the shortest datagram. */
+    static final int FRAME_BYTES_MIN = Datagrams.LENGTH_MIN - DataHeaderFlyweight.HEADER_LENGTH;
+
     private static final long NOT_REQUESTED = Aeron.NULL_VALUE;
     private static final long PAUSE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
@@ -32,6 +40,7 @@ final class PeerLink implements AutoCloseable {
     private final String channel;
     private final int streamId;
     private long registrationId = NOT_REQUESTED;
+    private final PublicationSink sink = new PublicationSink();
     private ExclusivePublication publication;
     private long rebuiltCount;
     /** A host that cannot be resolved, say, cannot be resolved in the next cycle either. */
@@ -130,6 +139,20 @@ final class PeerLink implements AutoCloseable {
             end();
         }
         return false;
+    }
+
+    @Override
+    public int frameBytesMax() {
+        return publication == null ? FRAME_BYTES_MIN : publication.maxPayloadLength();
+    }
+
+    @Override
+    public boolean offer(final DirectBuffer header, final DirectBuffer payload, final int offset, final int length) {
+        if (publication == null) {
+            return false;
+        }
+        sink.wrap(publication).offer(header, payload, offset, length);
+        return isTaken(sink.result());
     }
 
     boolean isConnected() {

@@ -14,6 +14,8 @@ public enum EventTopic {
     MEMBERS("io.cairn.members"),
     /** Snapshots taken, sent and installed. */
     SNAPSHOT("io.cairn.snapshot"),
+    /** Refused peers, denied operations and reloaded certificates. */
+    SECURITY("io.cairn.security"),
     /** Errors that the node survives, and what is wrong with its machine. */
     WARNING("io.cairn.warning");
 

@@ -5,25 +5,23 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * The file {@code proof} of a member's data directory: the other members of its cluster prove who they are, so nobody is heard who does not. Older
- * programs pass it over.
+ * A file in a member's data directory which records that the member requires something of its peers: {@code proof} for MACs, {@code tls} for TLS.
+ * Older versions ignore these files.
  *
  * <pre>
  * cairn-proof 1 required crc=xxxxxxxx
  * </pre>
  *
- * <p>Crash argument: it is written before the member says a word. A crash before leaves a directory that belongs to no cluster yet, or a start that
- * is told the same again.
+ * <p>Crash argument: it is written or deleted before the member sends anything. A crash before that leaves a directory that belongs to no cluster
+ * yet, or a start that is repeated with the same setting.
  */
 public final class AuthRequiredMarker {
-    private static final String FILE_NAME = "proof";
-    private static final String TITLE = "cairn-proof ";
     private static final String REQUIRED = "required";
 
     private final CheckedLine line;
 
-    AuthRequiredMarker(final StorageIo storageIo, final Path dir) {
-        line = new CheckedLine(storageIo, dir, FILE_NAME, TITLE);
+    AuthRequiredMarker(final StorageIo storageIo, final Path dir, final String name) {
+        line = new CheckedLine(storageIo, dir, name, "cairn-" + name + " ");
     }
 
     /** @return whether the mark is there; a damaged one counts, since only a directory that has one is asked for less by mistake. */
@@ -36,5 +34,10 @@ public final class AuthRequiredMarker {
         if (!line.exists()) {
             line.write(REQUIRED);
         }
+    }
+
+    /** Removes the mark. Durable on return. */
+    public void clear() {
+        line.delete();
     }
 }

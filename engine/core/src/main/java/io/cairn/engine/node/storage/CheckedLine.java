@@ -119,6 +119,14 @@ public final class CheckedLine {
         storageIo.forceDirectory(dir);
     }
 
+    /** Durable on return. */
+    void delete() {
+        if (exists()) {
+            storageIo.delete(path);
+            storageIo.forceDirectory(dir);
+        }
+    }
+
     private static String checked(final String text) {
         final byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(Math.max(1, bytes.length), 64));

@@ -428,7 +428,12 @@ public final class NodeStorage implements AutoCloseable {
 
     /** @return whether the other members must prove who they are. */
     public AuthRequiredMarker proofMark() {
-        return new AuthRequiredMarker(storageIo, settings.dataDirectory());
+        return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "proof");
+    }
+
+    /** @return whether this member required TLS at its last start. */
+    public AuthRequiredMarker tlsMark() {
+        return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls");
     }
 
     /** @param line for whoever started the node, among the {@link #warnings}. */

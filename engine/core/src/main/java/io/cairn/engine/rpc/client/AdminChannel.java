@@ -82,7 +82,12 @@ final class AdminChannel<R> implements MemberConnection.Listener {
 
     /** Of a closed connection: connecting again would end the same way. */
     boolean isRejected() {
-        return CloseReason.isFinal(connection.closeReason()) || connection.closeReason() == CloseReason.VIOLATION;
+        return CloseReason.isFinal(connection.closeReason()) || connection.closeReason() == CloseReason.VIOLATION || isDenied();
+    }
+
+    /** Of a closed connection: the client's certificate lacks the role for the request. */
+    boolean isDenied() {
+        return connection.closeReason() == CloseReason.PERMISSION_DENIED;
     }
 
     /** @return null between two connections, and while the client has no network. */

@@ -96,7 +96,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         for (int i = probes.size() - 1; i >= 0; i--) {
             work += poll(i, nowNs);
         }
-        if (probes.isEmpty() || isDecided(nowNs)) {
+        if (probes.isEmpty() || isDecided(nowNs) && probes.stream().noneMatch(MemberConnection::isSecuring)) {
             end(nowNs);
             work++;
         }

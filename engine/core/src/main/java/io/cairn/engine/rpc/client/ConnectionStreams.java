@@ -25,6 +25,7 @@ import java.net.InetSocketAddress;
 final class ConnectionStreams {
     private static final int STREAM_FIRST = 1 << 30;
 
+    private final AeronSource network;
     private final Aeron aeron;
     private final PathFaults pathFaults;
     private final boolean sharesSocket;
@@ -38,6 +39,7 @@ final class ConnectionStreams {
     private ExclusivePublication publication;
 
     ConnectionStreams(final AeronSource network, final RemoteSettings settings, final long connectionId) {
+        this.network = network;
         aeron = network.current();
         pathFaults = network.pathFaults();
         sharesSocket = network.sharesSockets() && !settings.isSharedMemory();
@@ -134,6 +136,9 @@ final class ConnectionStreams {
             return;
         }
         if (publication != null) {
+            if (member != null && !publication.isConnected()) {
+                network.abandon(publication.sessionId());
+            }
             publication.close();
         } else if (publicationId != Aeron.NULL_VALUE) {
             aeron.asyncRemovePublication(publicationId);

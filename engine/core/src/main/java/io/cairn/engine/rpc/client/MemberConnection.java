@@ -9,6 +9,12 @@ import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.ConnectionMac;
 import io.cairn.engine.net.driver.AeronSource;
+import io.cairn.engine.net.tls.PublicationSink;
+import io.cairn.engine.net.tls.TlsEnd;
+import io.cairn.engine.net.tls.TlsFailure;
+import io.cairn.engine.net.tls.TlsFrame;
+import io.cairn.engine.net.tls.TlsPeer;
+import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.rpc.protocol.AuthenticatedCodec;
 import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
@@ -32,10 +38,12 @@ import java.util.concurrent.TimeUnit;
  *   FINDING ─► GREETING ─► GREETED ─► OPEN ─► CLOSED
  *                             └─ answers a challenge, where it is asked
  * </pre>
+ *
+ * <p>With TLS the connection is {@code SECURING} after its greeting. It then greets again inside the session, and trusts nothing outside it.
  */
 final class MemberConnection {
     enum State {
-        FINDING, GREETING, GREETED, ANSWERING, ANSWERED, OPEN, CLOSED
+        FINDING, GREETING, GREETED, SECURING, ANSWERING, ANSWERED, OPEN, CLOSED
     }
 
     /** Takes what a member says; what was not asked for is ignored. */
@@ -55,6 +63,8 @@ final class MemberConnection {
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(2);
     /** Both media drivers allocate the term buffers before they answer: about a second is allowed for every 16 MiB of a term. */
     private static final long ALLOCATION_NS_PER_BYTE = 60;
+    /** A member runs one TLS handshake at a time, and its first ones slowly. */
+    private static final long TLS_HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
@@ -62,6 +72,8 @@ final class MemberConnection {
     private final RemoteSettings settings;
     private final ClientCodec codec;
     private final ClusterView view;
+    private final RefusedTargets refusals;
+    private final Runnable wake;
     private final String target;
     private final int flags;
     private final long connectionId = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
@@ -70,6 +82,8 @@ final class MemberConnection {
     private final ClientMessage in = new ClientMessage();
     private final ClientMessage out = new ClientMessage();
     private final ControlledFragmentAssembler assembler = new ControlledFragmentAssembler(this::onMessage, ASSEMBLED_LENGTH_MIN, true);
+    private final TlsSession.Handler decryptedHandler = this::onDecrypted;
+    private final PublicationSink frames = new PublicationSink();
     private final PartAssembler parts = new PartAssembler();
     private final long startNs;
     private State state = State.FINDING;
@@ -77,6 +91,8 @@ final class MemberConnection {
     private List<byte[]> macKeys = List.of();
     /** Null unless both ends have agreed on MACs. */
     private AuthenticatedCodec authenticated;
+    /** Null without TLS, and until the greeting has been sent. */
+    private TlsSession tls;
     private byte[] hello = {};
     private byte[] challenge = {};
     private long clusterId;
@@ -102,6 +118,7 @@ final class MemberConnection {
         final RemoteSettings settings,
         final ClientCodec codec,
         final ClusterView view,
+        final RefusedTargets refusals,
         final String target,
         final int flags,
         final Listener listener,
@@ -111,8 +128,11 @@ final class MemberConnection {
         this.settings = settings;
         this.codec = codec;
         this.view = view;
+        this.refusals = refusals;
+        wake = network::wake;
         this.target = target;
-        this.flags = flags | ClientMessage.FLAG_PARTS | (streams.sharesSocket() ? ClientMessage.FLAG_SHARED_SOCKET : 0);
+        this.flags = flags | ClientMessage.FLAG_PARTS | (streams.sharesSocket() ? ClientMessage.FLAG_SHARED_SOCKET : 0) |
+            (settings.tls() == null ? 0 : ClientMessage.FLAG_TLS);
         this.listener = listener;
         this.nowNs = nowNs;
         startNs = nowNs;
@@ -128,6 +148,11 @@ final class MemberConnection {
 
     /** Does nothing while the member's name is being resolved. */
     private void requestStreams() {
+        final String refusal = refusals.explanation(target, nowNs);
+        if (refusal != null) {
+            refuse(refusal);
+            return;
+        }
         if (!settings.isSharedMemory() && Endpoints.port(target) < 1) {
             fail("'" + target + "' is not a valid member: write HOST:PORT" + Endpoints.hint(target));
             return;
@@ -156,6 +181,9 @@ final class MemberConnection {
                 work += fragments;
             }
         }
+        if (tls != null && state != State.CLOSED) {
+            work += runTls();
+        }
         switch (state) {
             case FINDING -> work += find();
             case GREETING -> work += greet();
@@ -165,9 +193,28 @@ final class MemberConnection {
                 // A member's answer is awaited, or nothing any more.
             }
         }
-        final long limitNs = (state == State.FINDING ? FINDING_NS : HANDSHAKE_NS) + ALLOCATION_NS_PER_BYTE * settings.termLength();
+        final long limitNs = (state == State.FINDING ? FINDING_NS : state == State.SECURING ? TLS_HANDSHAKE_NS : HANDSHAKE_NS) +
+            ALLOCATION_NS_PER_BYTE * settings.termLength();
         if (state != State.OPEN && state != State.CLOSED && nowNs - stateNs > limitNs) {
             fail(explanation);
+        }
+        return work;
+    }
+
+    private int runTls() {
+        final int work = tls.poll(decryptedHandler) + tls.flush(frames.wrap(streams.publication()));
+        final TlsFailure failure = tls.failure();
+        if (failure != null && state != State.CLOSED) {
+            tls.sendFailure(frames);
+            // A session that was open may be followed by one with a renewed certificate.
+            if (failure.needsAttention() && state != State.OPEN) {
+                refuse(failure.text());
+            } else {
+                fail(failure.text());
+            }
+        } else if (state == State.SECURING && tls.isOpen()) {
+            writer.encrypt(tls);
+            enter(State.GREETING);
         }
         return work;
     }
@@ -188,8 +235,7 @@ final class MemberConnection {
         if (!streams.isConnected()) {
             return 0;
         }
-        frameBytesMax = streams.publication().maxPayloadLength() - ClientCodec.PREFIX_LENGTH;
-        if (settings.authenticator() != null) {
+        if (usesSecret()) {
             macKeys = ConnectionMac.keysOf(settings.authenticator());
             hello = macKeys.isEmpty() ? settings.authenticator().hello() : ConnectionMac.mark(settings.authenticator().hello());
         }
@@ -197,16 +243,31 @@ final class MemberConnection {
         return 1 + greet();
     }
 
+    /** With TLS a secret serves only for admission tokens. */
+    private boolean usesSecret() {
+        return settings.authenticator() != null && settings.tls() == null;
+    }
+
     private int greet() {
+        final boolean beginsTls = settings.tls() != null && tls == null;
         out.reset(ClientMessage.CONNECT, connectionId);
-        out.clusterId = settings.clusterId();
+        out.clusterId = beginsTls ? 0 : settings.clusterId();
         out.responseStream = streams.responseStream();
         out.responsePort = streams.responsePort();
         out.flags = flags;
         if (!offer(new UnsafeBuffer(hello), 0, hello.length)) {
             return 0;
         }
-        enter(State.GREETED);
+        if (beginsTls) {
+            tls = new TlsSession(
+                settings.tls(),
+                TlsEnd.CLIENT,
+                TlsPeer.member(target, settings.isSharedMemory() ? null : target),
+                new TlsFrame(TlsEnd.CLIENT, 0, 0, 0, connectionId),
+                TlsSession.MESSAGE_BYTES_MAX,
+                wake);
+        }
+        enter(beginsTls ? State.SECURING : State.GREETED);
         return 1;
     }
 
@@ -244,7 +305,9 @@ final class MemberConnection {
         if (state == State.CLOSED) {
             return Action.CONTINUE;
         }
-        if (authenticated == null) {
+        if (settings.tls() != null) {
+            onTlsFrame(buffer, offset, length);
+        } else if (authenticated == null) {
             if (codec.decode(buffer, offset, length, in) && in.connectionId == connectionId) {
                 onDecoded();
             }
@@ -258,6 +321,27 @@ final class MemberConnection {
             fail("a message from member " + target + " failed authentication: it was changed on the way");
         }
         return Action.CONTINUE;
+    }
+
+    /** Clear text can only end the attempt. A member sends it if it has no TLS, or no room for a handshake. */
+    private void onTlsFrame(final DirectBuffer buffer, final int offset, final int length) {
+        if (tls != null && TlsFrame.isFrame(buffer, offset, length)) {
+            tls.receive(buffer, offset, length);
+            tls.poll(decryptedHandler);
+        } else if (state != State.OPEN && codec.decode(buffer, offset, length, in) && in.connectionId == connectionId) {
+            if (in.type == ClientMessage.CLOSED && in.status != CloseReason.NOT_LEADER) {
+                onClosed(false);
+            } else {
+                refuse("member " + target + " runs a version without TLS, and a client with a certificate never sends clear text: upgrade it");
+            }
+        }
+    }
+
+    private boolean onDecrypted(final DirectBuffer buffer, final int length) {
+        if (state != State.CLOSED && codec.decode(buffer, 0, length, in)) {
+            onDecoded();
+        }
+        return true;
     }
 
     private void onDecoded() {
@@ -290,7 +374,7 @@ final class MemberConnection {
             }
             case ClientMessage.CHALLENGE -> onChallenge();
             case ClientMessage.CONNECTED -> onConnected();
-            case ClientMessage.CLOSED -> onClosed(settings.authenticator() == null || state == State.ANSWERED || state == State.OPEN);
+            case ClientMessage.CLOSED -> onClosed(!usesSecret() || state == State.ANSWERED || state == State.OPEN);
             default -> {
                 // Members send no other type.
             }
@@ -301,9 +385,8 @@ final class MemberConnection {
         if (state != State.GREETED || in.body.capacity() > Authenticator.MESSAGE_BYTES_MAX) {
             return;
         }
-        if (settings.authenticator() == null) {
-            closeReason = CloseReason.NOT_AUTHENTICATED;
-            fail("the cluster asks for a secret: give the client the one that its members have");
+        if (!usesSecret()) {
+            refuse("the cluster asks for a secret: give the client the one that its members have");
             return;
         }
         challenge = new byte[in.body.capacity()];
@@ -320,12 +403,13 @@ final class MemberConnection {
         if (state != State.GREETED && state != State.ANSWERED) {
             return;
         }
-        if (settings.authenticator() != null &&
+        if (usesSecret() &&
             (state != State.ANSWERED || !settings.authenticator().isProofGood(hello, challenge, ConnectionBody.first(in.body)))) {
-            closeReason = CloseReason.NOT_AUTHENTICATED;
-            fail("member " + target + " failed to authenticate: it belongs to another cluster, or has no secret");
+            refuse("member " + target + " failed to authenticate: it belongs to another cluster, or has no secret");
             return;
         }
+        refusals.onAdmitted(target);
+        frameBytesMax = writer.frameBytesMax(streams.publication());
         memberId = in.memberId;
         leaderId = in.leaderId;
         leaderTerm = in.term;
@@ -387,7 +471,15 @@ final class MemberConnection {
         return false;
     }
 
+    private void refuse(final String why) {
+        closeReason = CloseReason.NOT_AUTHENTICATED;
+        fail(why);
+    }
+
     private void fail(final String why) {
+        if (closeReason == CloseReason.NOT_AUTHENTICATED && streams.isRequested()) {
+            refusals.onRefused(target, why, nowNs);
+        }
         explanation = why;
         enter(State.CLOSED);
     }
@@ -402,10 +494,18 @@ final class MemberConnection {
         }
         state = State.CLOSED;
         streams.close();
+        if (tls != null) {
+            tls.close();
+        }
     }
 
     boolean isOpen() {
         return state == State.OPEN;
+    }
+
+    /** @return true while the member is there and TLS is being set up. Closing the connection now would hold one of its slots for a while. */
+    boolean isSecuring() {
+        return tls != null && state != State.OPEN && state != State.CLOSED;
     }
 
     boolean isClosed() {

@@ -24,6 +24,7 @@ import java.util.concurrent.locks.LockSupport;
 final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private static final byte[] NOTHING = new byte[0];
     private static final int UNKNOWN = -1;
+    private static final int DENIED = -2;
     /** How members in invoker mode, of every release, begin their refusal. */
     private static final String INVOKER_REFUSAL = "this member is driven by its application";
     private static final long KEEP_NS = TimeUnit.SECONDS.toNanos(10);
@@ -78,6 +79,9 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             final VersionReply reply = answer;
             if (reply != null && reply.code() == VersionReply.OK) {
                 return reply;
+            }
+            if (reply != null && reply.code() == DENIED) {
+                throw new KeyValueException(ReplyStatus.PERMISSION_DENIED, reply.text());
             }
             if (reply != null && reply.code() == UNKNOWN) {
                 throw new KeyValueException(ApplyStatus.MALFORMED, "the members are of a version that holds no state for readers: read pages");
@@ -222,6 +226,13 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             askedNs = nowNs;
             isPaused = true;
         }
+    }
+
+    @Override
+    public void onDenied(final String reason, final long nowNs) {
+        isQueued = false;
+        give(VersionReply.without(DENIED, reason));
+        isOver = true;
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
+import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.BackoffIdleStrategy;
@@ -54,6 +55,7 @@ public final class RemoteAgent implements Agent {
     private final NanoClock clock;
     private final ClientCodec codec = new ClientCodec();
     private final ClusterView view;
+    private final RefusedTargets refusals;
     private final Queue<Runnable> commands = new ConcurrentLinkedQueue<>();
     private final List<RemoteLink> links = new ArrayList<>();
     private final List<ClientTask> conversations = new ArrayList<>();
@@ -88,6 +90,7 @@ public final class RemoteAgent implements Agent {
         this.errorHandler = errorHandler;
         this.clock = clock;
         view = new ClusterView(settings);
+        refusals = new RefusedTargets(settings.tls());
         network = AeronNetwork.open(driverMode, IdleKind.BACKOFF, driverDirectory, Gate.ofClient(settings.authenticator()), errorHandler);
         aeron = network.current();
         lastWorkNs = clock.nanoTime();
@@ -96,6 +99,9 @@ public final class RemoteAgent implements Agent {
         channels = new SharedChannels(this);
         watches = new Watches(this, settings.timeoutNs());
         wakeup = new Wakeup(network.sleeper() != null, network.sleeper());
+        if (settings.tls() != null) {
+            settings.tls().start();
+        }
     }
 
     /**
@@ -193,12 +199,13 @@ public final class RemoteAgent implements Agent {
 
     /** @return null while there is no network. */
     MemberConnection connect(final String target, final int flags, final MemberConnection.Listener listener, final long nowNs) {
-        return aeron == null ? null : new MemberConnection(network, connectionSettings, codec, view, target, flags, listener, nowNs);
+        return aeron == null ? null : new MemberConnection(network, connectionSettings, codec, view, refusals, target, flags, listener, nowNs);
     }
 
     /** @return null while there is no network. */
     MemberConnection connectStandby(final String target, final MemberConnection.Listener listener, final long nowNs) {
-        return aeron == null ? null : new MemberConnection(network, narrowSettings, codec, view, target, ClientMessage.FLAG_STANDBY, listener, nowNs);
+        return aeron == null ? null :
+            new MemberConnection(network, narrowSettings, codec, view, refusals, target, ClientMessage.FLAG_STANDBY, listener, nowNs);
     }
 
     /** A request is longer than what connections carry so far. Terms take memory at both ends, three of them for as long as a connection lives. */
@@ -235,6 +242,13 @@ public final class RemoteAgent implements Agent {
     void onRefused(final MemberConnection connection) {
         if (CloseReason.isFinal(connection.closeReason())) {
             refusal = connection.explanation();
+        }
+    }
+
+    /** Certificates are reloaded, so with TLS a refusal holds only until a member admits the client again. */
+    void onAdmitted() {
+        if (settings.tls() != null) {
+            refusal = null;
         }
     }
 
@@ -396,6 +410,7 @@ public final class RemoteAgent implements Agent {
             network.close();
         } finally {
             settings.addresses().close();
+            CloseHelper.close(settings.tls());
         }
     }
 

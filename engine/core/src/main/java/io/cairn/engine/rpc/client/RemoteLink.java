@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.client;
 
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedClient;
@@ -152,6 +153,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
         if (!connected && connection.isOpen()) {
             connected = true;
+            agent.onAdmitted();
             search.succeeded(connection, nowNs);
             // Connecting takes only short datagrams, so a fault of the path remains the cause until a reply arrives.
             channel.cause(connection.recentPathFault());

@@ -3,6 +3,7 @@ package io.cairn.engine.rpc.client;
 import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.net.driver.HostAddresses;
+import io.cairn.engine.net.tls.TlsService;
 
 import java.util.List;
 
@@ -13,6 +14,7 @@ import java.util.List;
  * @param isSharedMemory members are inside the same media driver.
  * @param clusterId      the cluster that is meant; 0 for any.
  * @param authenticator  null where no secret is known.
+ * @param tls            null without TLS.
  * @param timeoutNs      how long a request is tried.
  * @param livenessNs     silence after which a member counts as gone.
  * @param inFlightMax    requests that one client may leave unanswered.
@@ -27,6 +29,7 @@ public record RemoteSettings(
     boolean isSharedMemory,
     long clusterId,
     Authenticator authenticator,
+    TlsService tls,
     long timeoutNs,
     long livenessNs,
     int inFlightMax,
@@ -43,7 +46,7 @@ public record RemoteSettings(
      */
     RemoteSettings withTermLength(final int length) {
         return new RemoteSettings(
-            targets, isSharedMemory, clusterId, authenticator, timeoutNs, livenessNs, inFlightMax, bufferLength, length, mtuLength, readFrom,
+            targets, isSharedMemory, clusterId, authenticator, tls, timeoutNs, livenessNs, inFlightMax, bufferLength, length, mtuLength, readFrom,
             addresses);
     }
 }

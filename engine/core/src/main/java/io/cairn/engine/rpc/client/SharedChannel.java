@@ -38,6 +38,11 @@ final class SharedChannel {
 
         /** @param isRejected whether the same request would fail again. */
         void onLost(String reason, boolean isRejected, long nowNs);
+
+        /** In place of {@link #onLost}: the client's certificate lacks the role, at every member. */
+        default void onDenied(final String reason, final long nowNs) {
+            onLost(reason, true, nowNs);
+        }
     }
 
     private final ClusterSurvey survey;
@@ -88,6 +93,9 @@ final class SharedChannel {
             endTurn(nowNs).onReply(reply, nowNs);
         }
         if (channel.isClosed()) {
+            if (channel.isDenied() && current != null) {
+                endTurn(nowNs).onDenied(channel.connection().explanation(), nowNs);
+            }
             lose(channel.connection().explanation(), channel.isRejected(), nowNs);
             return work + 1;
         }

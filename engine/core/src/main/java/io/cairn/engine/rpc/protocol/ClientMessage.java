@@ -18,7 +18,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  *     | CLOSED ----------------------------&gt; |
  * </pre>
  *
- * With a shared secret, the messages from ANSWER on are those of {@link AuthenticatedCodec} if both ends support that.
+ * With a shared secret, the messages from ANSWER on are those of {@link AuthenticatedCodec} if both ends support that. With {@link #FLAG_TLS}, a
+ * TLS handshake takes the place of CHALLENGE and ANSWER.
  *
  * <p>Bodies: CONNECT, CHALLENGE and ANSWER carry what the {@code Authenticator} says; CONNECTED {@code u16 length, proof, members}; CLOSED {@code u16
  * length, reason, members}, with members as {@code id=HOST:PORT,…}; REQUESTS and REPLIES entries as of {@link RequestEntry} and {@link ReplyEntry};
@@ -68,6 +69,8 @@ public final class ClientMessage {
     public static final int FLAG_SHARED_SOCKET = 32;
     /** The client wants to be admitted although the member does not lead, and is not redirected before its first request. */
     public static final int FLAG_STANDBY = 64;
+    /** In CONNECT: a TLS handshake follows. All further messages travel inside the session, beginning with a second CONNECT with the same flags. */
+    public static final int FLAG_TLS = 128;
 
     /** One of the types above. */
     public int type;

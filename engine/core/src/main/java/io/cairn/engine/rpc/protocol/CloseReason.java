@@ -20,6 +20,8 @@ public final class CloseReason {
     public static final int NOT_AUTHENTICATED = 6;
     /** The client wants another cluster. Trying again does not help. */
     public static final int WRONG_CLUSTER = 7;
+    /** The client's certificate lacks the role for its last administrative request. */
+    public static final int PERMISSION_DENIED = 8;
 
     private CloseReason() {
     }

@@ -3,6 +3,7 @@ package io.cairn.engine.rpc.server;
 import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
@@ -26,6 +27,8 @@ import java.util.concurrent.TimeUnit;
  *            └─────────────── without a secret ────────────┘
  * </pre>
  *
+ * <p>A client with TLS is {@code CHALLENGED} during the TLS handshake, until its first encrypted message arrives.
+ *
  * <p>Nothing here waits: what cannot be sent is sent in a later cycle, and a client that leaves no room for it for too long is disconnected. Its
  * replies are bounded by the window that it was told.
  */
@@ -46,6 +49,8 @@ final class ClientConnection {
     private final GatewaySettings settings;
     private final ConnectRequest request;
     private final ClientHandshake handshake;
+    /** Null without TLS. */
+    private final ClientTls tls;
     private final ReplyPublisher publisher;
     private final ReplyRingAllocator allocator;
     private final Deque<AdminExchange> adminAnswers = new ArrayDeque<>();
@@ -61,6 +66,7 @@ final class ClientConnection {
     private long toldTerm;
     private int closeReason;
     private String explanation = "";
+    private boolean isClosedSent;
     /** When the redirect or the closing began. */
     private long sinceNs;
     private long lastHeardNs;
@@ -72,12 +78,14 @@ final class ClientConnection {
         final GatewaySettings settings,
         final ConnectRequest request,
         final ClientHandshake handshake,
+        final ClientTls tls,
         final ReplyPublisher publisher,
         final ReplyRingAllocator allocator,
         final long nowNs) {
         this.settings = settings;
         this.request = request;
         this.handshake = handshake;
+        this.tls = tls;
         this.publisher = publisher;
         this.allocator = allocator;
         isStandby = request.has(ClientMessage.FLAG_STANDBY);
@@ -157,7 +165,7 @@ final class ClientConnection {
         final DirectBuffer buffer, final int offset, final int length, final long position, final ClientMessage message, final long nowNs) {
         if (handshake.codec() == null) {
             if (state != State.CHALLENGED || !handshake.selectKey(buffer, offset, length)) {
-                close(CloseReason.NOT_AUTHENTICATED, WRONG_SECRET, nowNs);
+                refuseSecret(nowNs);
                 return false;
             }
         } else if (position != resumePosition && !handshake.codec().verify(buffer, offset, length)) {
@@ -166,6 +174,36 @@ final class ClientConnection {
         }
         handshake.codec().decode(buffer, offset, length, message);
         return true;
+    }
+
+    /** @return null without TLS. */
+    TlsSession tlsSession() {
+        return tls == null ? null : tls.session();
+    }
+
+    /** @return false if the client's certificate lacks the role. A client without TLS may do everything. */
+    boolean permits(final Operation operation) {
+        return tls == null || tls.permits(operation);
+    }
+
+    /** An administrative request has no status to refuse it with, so its connection is closed. @return false then. */
+    boolean permitsAdmin(final ClientMessage message, final long nowNs) {
+        final Operation operation = tls == null ? null : Operation.ofAdmin(message.context, message.body);
+        if (operation == null || tls.permits(operation)) {
+            return true;
+        }
+        close(CloseReason.PERMISSION_DENIED, tls.denial(operation), nowNs);
+        return false;
+    }
+
+    /** The first message inside the TLS session. It repeats the flags, which anyone on the path could have changed in the first CONNECT. */
+    void onEncryptedConnect(final int flags, final long nowNs) {
+        handshake.onTlsOpened();
+        publisher.encrypt(tls.session());
+        state = State.ADMITTED;
+        if (flags != request.flags()) {
+            close(CloseReason.VIOLATION, "a message to member " + settings.memberId() + " was changed on the way", nowNs);
+        }
     }
 
     int clientId() {
@@ -226,8 +264,15 @@ final class ClientConnection {
             publisher.authenticate(handshake.codec());
             state = State.ADMITTED;
         } else {
-            close(CloseReason.NOT_AUTHENTICATED, WRONG_SECRET, nowNs);
+            refuseSecret(nowNs);
         }
+    }
+
+    private void refuseSecret(final long nowNs) {
+        if (state != State.CLOSING) {
+            settings.tls().refusals().refuse("the client at " + address() + " has another secret than the cluster: give it the cluster's");
+        }
+        close(CloseReason.NOT_AUTHENTICATED, WRONG_SECRET, nowNs);
     }
 
     /** @return null when too many administrative requests are open. */
@@ -250,7 +295,13 @@ final class ClientConnection {
             leave();
             return 1;
         }
-        return switch (state) {
+        if (tls != null && tls.session().failure() != null && state != State.AWAITING_PUBLICATION && state != State.GONE) {
+            tls.report(publisher);
+            leave();
+            return 1;
+        }
+        final int flushed = tls == null ? 0 : tls.flush(publisher);
+        return flushed + switch (state) {
             case AWAITING_PUBLICATION -> awaitPublication(nowNs);
             case CHALLENGING -> challenge(nowNs);
             case ADMITTED -> admit(sink, nowNs);
@@ -269,6 +320,8 @@ final class ClientConnection {
         if (closeReason != CloseReason.GOODBYE) {
             state = State.CLOSING;
             sinceNs = nowNs;
+        } else if (tls != null) {
+            state = State.CHALLENGED;
         } else if (handshake.isRequired()) {
             handshake.drawChallenge();
             state = State.CHALLENGING;
@@ -393,7 +446,8 @@ final class ClientConnection {
         // Only an authenticated client is told who the members are.
         final boolean mayKnow = !handshake.isRequired() || handshake.isComplete();
         final byte[] body = ConnectionBody.encode(text.getBytes(StandardCharsets.UTF_8), mayKnow ? sink.configuration() : null);
-        if (sendWithLeader(closed, new UnsafeBuffer(body), sink, nowNs) || nowNs - sinceNs > CLOSING_NS) {
+        isClosedSent = isClosedSent || sendWithLeader(closed, new UnsafeBuffer(body), sink, nowNs);
+        if (isClosedSent && (tls == null || !handshake.isComplete() || tls.session().isFlushed()) || nowNs - sinceNs > CLOSING_NS) {
             leave();
             return 1;
         }
@@ -436,6 +490,9 @@ final class ClientConnection {
     }
 
     void release(final ClosedStreams closedStreams, final long nowNs) {
+        if (tls != null) {
+            tls.session().close();
+        }
         if (allocation != null) {
             allocator.release(allocation);
         }

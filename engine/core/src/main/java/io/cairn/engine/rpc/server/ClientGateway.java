@@ -9,21 +9,18 @@ import io.aeron.logbuffer.ControlledFragmentHandler;
 import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.aeron.logbuffer.Header;
 import io.cairn.engine.client.Authenticator;
-import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.net.auth.ConnectionMac;
 import io.cairn.engine.net.driver.AeronSource;
+import io.cairn.engine.net.tls.TlsFrame;
+import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.RequestSource;
-import io.cairn.engine.pipeline.ring.IngressDescriptor;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
-import io.cairn.engine.rpc.protocol.RequestEntry;
 import io.cairn.engine.rpc.server.ReplyPublisher.Purpose;
-import io.cairn.wal.layout.Crc32c;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.ErrorHandler;
@@ -76,6 +73,7 @@ public final class ClientGateway implements RequestSource {
     private final AeronSource source;
     private final GatewaySettings settings;
     private final ReplyRingAllocator allocator;
+    private final RequestIntake intake;
     private final List<byte[]> macKeys;
     private final PipelineCounts counts;
     private final ClientCodec codec = new ClientCodec();
@@ -85,11 +83,11 @@ public final class ClientGateway implements RequestSource {
     private final ClosedStreams spent = new ClosedStreams();
     private final Queue<AdminExchange> answered = new ConcurrentLinkedQueue<>();
     private final ControlledFragmentHandler handler;
+    private final TlsSession.Handler decryptedHandler = this::onDecrypted;
     private final ControlledFragmentAssembler assembler;
     private final ErrorHandler errorHandler;
     private Aeron aeron;
     private Subscription subscription;
-    private Sink sink;
     private Image polled;
     private int firstImage;
     private long nowNs;
@@ -99,7 +97,6 @@ public final class ClientGateway implements RequestSource {
     private volatile boolean stopping;
     private volatile boolean stopped;
     private long stoppingSinceNs;
-    private RuntimeException sinkFailure;
 
     /**
      * @param source   of the client whose conductor this thread runs elsewhere.
@@ -121,6 +118,7 @@ public final class ClientGateway implements RequestSource {
         this.counts = counts;
         this.errorHandler = errorHandler;
         subscription = source.subscribe(settings.channel(), settings.streamId());
+        intake = new RequestIntake(settings, this::violated);
         handler = this::onMessage;
         assembler = new ControlledFragmentAssembler(handler, ASSEMBLED_LENGTH_MIN, true);
         allocator = new ReplyRingAllocator(registry, settings.inFlightMax());
@@ -136,8 +134,8 @@ public final class ClientGateway implements RequestSource {
         if (images == 0 && clients.isEmpty() && spent.isEmpty() && !stopping) {
             return 0;
         }
-        sink = to;
         nowNs = settings.clock().nanoTime();
+        intake.beginCycle(to, stopping, nowNs);
         int work = 0;
         firstImage = images > 0 && firstImage < images - 1 ? firstImage + 1 : 0;
         for (int i = 0; i < images; i++) {
@@ -212,7 +210,16 @@ public final class ClientGateway implements RequestSource {
         spent.clear();
         clients.clear();
         bySession.clear();
-        counts.remoteClients.set(0);
+        publishClients();
+    }
+
+    private void publishClients() {
+        counts.remoteClients.set(clients.size());
+        int clearText = 0;
+        for (int i = 0; i < clients.size(); i++) {
+            clearText += clients.get(i).tlsSession() == null ? 1 : 0;
+        }
+        settings.tls().clearTextClients(clearText);
     }
 
     @Override
@@ -233,10 +240,11 @@ public final class ClientGateway implements RequestSource {
         polled = image;
         final ClientConnection client = bySession.get(image.sessionId());
         // A stranger says nothing that is longer than a datagram, and gets no memory to put it together in.
-        final boolean mayBeLong = client != null && client.isAuthenticated();
-        final int fragments = image.controlledPoll(mayBeLong ? assembler : handler, FRAGMENTS_LIMIT);
-        if (sinkFailure != null) {
-            throw sinkFailure;
+        final TlsSession tls = client == null ? null : client.tlsSession();
+        final boolean mayBeLong = client != null && client.isAuthenticated() && tls == null;
+        final int fragments = image.controlledPoll(mayBeLong ? assembler : handler, FRAGMENTS_LIMIT) + (tls == null ? 0 : pollTls(client));
+        if (intake.sinkFailure() != null) {
+            throw intake.sinkFailure();
         }
         if (fragments > 0 && client != null) {
             client.onHeard(nowNs);
@@ -244,11 +252,17 @@ public final class ClientGateway implements RequestSource {
         return fragments;
     }
 
+    /** The handshake begins only once the client can be reached, so that a spoofed address costs no cryptography. */
+    private int pollTls(final ClientConnection client) {
+        final boolean isLive = client.state() != ClientConnection.State.AWAITING_PUBLICATION && client.state() != ClientConnection.State.GONE;
+        return isLive ? client.tlsSession().poll(decryptedHandler) : 0;
+    }
+
     private void forget(final int at) {
         final ClientConnection client = clients.get(at);
         client.release(spent, nowNs);
         clients.remove(at);
-        counts.remoteClients.set(clients.size());
+        publishClients();
         if (bySession.get(client.image().sessionId()) == client) {
             bySession.remove(client.image().sessionId());
             assembler.freeSessionBuffer(client.image().sessionId());
@@ -259,16 +273,50 @@ public final class ClientGateway implements RequestSource {
         try {
             return onMessage(buffer, offset, length, header.position());
         } catch (final RuntimeException ex) {
-            if (sinkFailure != null) {
-                return Action.ABORT;
+            return onError(ex);
+        }
+    }
+
+    private Action onError(final RuntimeException error) {
+        if (intake.sinkFailure() != null) {
+            return Action.ABORT;
+        }
+        failed(bySession.get(polled.sessionId()), error);
+        return Action.CONTINUE;
+    }
+
+    /** Only frames count on a connection with TLS: anything else is dropped, because anyone on the path could have written it. */
+    private Action onTlsFrame(final ClientConnection client, final DirectBuffer buffer, final int offset, final int length) {
+        if (client.tlsSession().isHolding()) {
+            return Action.ABORT;
+        }
+        if (TlsFrame.isFrame(buffer, offset, length)) {
+            client.tlsSession().receive(buffer, offset, length);
+            pollTls(client);
+        } else {
+            onDropped();
+        }
+        return Action.CONTINUE;
+    }
+
+    private boolean onDecrypted(final DirectBuffer buffer, final int length) {
+        final ClientConnection client = bySession.get(polled.sessionId());
+        try {
+            if (!codec.decode(buffer, 0, length, message)) {
+                violated(client, "a message is malformed");
+                return true;
             }
-            failed(bySession.get(polled.sessionId()), ex);
-            return Action.CONTINUE;
+            return intake.sinkFailure() == null && onDecoded(client, client.tlsSession().deliveredCount()) == Action.CONTINUE;
+        } catch (final RuntimeException ex) {
+            return onError(ex) == Action.CONTINUE;
         }
     }
 
     private Action onMessage(final DirectBuffer buffer, final int offset, final int length, final long position) {
         final ClientConnection client = bySession.get(polled.sessionId());
+        if (client != null && client.tlsSession() != null) {
+            return onTlsFrame(client, buffer, offset, length);
+        }
         if (client != null && client.expectsMac()) {
             if (!client.receiveAuthenticated(buffer, offset, length, position, message, nowNs)) {
                 onDropped();
@@ -279,9 +327,18 @@ public final class ClientGateway implements RequestSource {
             counts.clientMessagesDropped.set(codec.malformedCount() + droppedCount);
             return Action.CONTINUE;
         }
+        return onDecoded(client, position);
+    }
+
+    /** @param position identifies the message if it is delivered again. */
+    private Action onDecoded(final ClientConnection client, final long position) {
         activityCount += message.type == ClientMessage.HEARTBEAT ? 0 : 1;
         if (message.type == ClientMessage.CONNECT) {
-            onConnect();
+            if (client != null && client.tlsSession() != null) {
+                onEncryptedConnect(client);
+            } else {
+                onConnect();
+            }
             return Action.CONTINUE;
         }
         if (client == null || client.connectionId() != message.connectionId) {
@@ -289,7 +346,7 @@ public final class ClientGateway implements RequestSource {
             return Action.CONTINUE;
         }
         // One that connected before there was a cluster says that there is none.
-        if (message.clusterId != 0 && settings.clusterId() != message.clusterId) {
+        if (isForOtherCluster()) {
             onDropped();
             return Action.CONTINUE;
         }
@@ -321,11 +378,14 @@ public final class ClientGateway implements RequestSource {
         final ClientConnection client = newConnection(isCrowded);
         bySession.put(polled.sessionId(), client);
         clients.add(client);
-        counts.remoteClients.set(clients.size());
-        if (message.clusterId != 0 && settings.clusterId() != message.clusterId) {
+        publishClients();
+        final String tlsMismatch = tlsMismatch();
+        if (tlsMismatch != null) {
             onRefused();
-            client.close(CloseReason.WRONG_CLUSTER,
-                "this is cluster " + Long.toHexString(settings.clusterId()) + ", not " + Long.toHexString(message.clusterId), nowNs);
+            settings.tls().refusals().refuse("refused the client at " + client.address() + ": " + tlsMismatch);
+            client.close(CloseReason.NOT_AUTHENTICATED, tlsMismatch, nowNs);
+        } else if (isForOtherCluster()) {
+            refuseOtherCluster(client);
         } else if (stopping) {
             client.close(CloseReason.STOPPING, "member " + settings.memberId() + " stops", nowNs);
         } else if (isCrowded) {
@@ -333,31 +393,71 @@ public final class ClientGateway implements RequestSource {
             client.close(CloseReason.FULL,
                 "member " + settings.memberId() + " has no room for one more client: " + (roomBytes >> MIB_SHIFT) + " MiB are free in " +
                     directory.getParent() + "; close one, or make that larger", nowNs);
-        } else if (settings.authenticator() == null) {
+        } else if (settings.authenticator() == null && client.tlsSession() == null) {
             refuseBeyondLimit(client, clients.size());
+        }
+    }
+
+    private boolean asksForTls() {
+        return (message.flags & ClientMessage.FLAG_TLS) != 0;
+    }
+
+    /** @return why the client and this member cannot agree on TLS; null if they can. */
+    private String tlsMismatch() {
+        if (asksForTls() && settings.tls().service() == null) {
+            return "member " + settings.memberId() + " does not use TLS, and a client with a certificate never sends clear text: start the member " +
+                "with --cacert, --cert and --key, or the client without";
+        }
+        return !asksForTls() && settings.tls().isRequired() ?
+            "member " + settings.memberId() + " requires TLS: give the client --cacert, --cert and --key, or call CairnClientContext.tls" : null;
+    }
+
+    private boolean isForOtherCluster() {
+        return message.clusterId != 0 && settings.clusterId() != message.clusterId;
+    }
+
+    private void refuseOtherCluster(final ClientConnection client) {
+        onRefused();
+        client.close(CloseReason.WRONG_CLUSTER,
+            "this is cluster " + Long.toHexString(settings.clusterId()) + ", not " + Long.toHexString(message.clusterId), nowNs);
+    }
+
+    private void onEncryptedConnect(final ClientConnection client) {
+        if (client.state() == ClientConnection.State.CHALLENGED) {
+            client.onEncryptedConnect(message.flags, nowNs);
+            if (isForOtherCluster()) {
+                refuseOtherCluster(client);
+            }
+            onAuthenticated(client);
         }
     }
 
     private ClientConnection newConnection(final boolean isCrowded) {
         final ConnectRequest request = ConnectRequest.of(polled, message);
-        final ClientHandshake handshake = new ClientHandshake(settings.authenticator(), macKeys, request, message.body);
+        final ClientHandshake handshake =
+            new ClientHandshake(settings.authenticator(), macKeys, request, message.body, asksForTls() || settings.tls().isRequired());
+        final ClientTls tls = asksForTls() && settings.tls().service() != null ? new ClientTls(settings, request, source::wake) : null;
         final ReplyPublisher publisher = new ReplyPublisher(source, settings, codec, request, nowNs);
         publisher.open(isCrowded ? Purpose.REFUSAL : handshake.isRequired() ? Purpose.HANDSHAKE : Purpose.REPLIES);
-        return new ClientConnection(settings, request, handshake, publisher, allocator, nowNs);
+        return new ClientConnection(settings, request, handshake, tls, publisher, allocator, nowNs);
     }
 
     /** A client counts towards the limit once it is authenticated. */
     private void onAnswer(final ClientConnection client) {
-        if (client.state() != ClientConnection.State.CHALLENGED) {
+        if (client.state() != ClientConnection.State.CHALLENGED || client.tlsSession() != null) {
             return;
         }
         client.onAnswer(message.body, nowNs);
         if (client.isUnauthenticated()) {
             onRefused();
         } else {
-            source.gate().onClientProven(polled.sessionId());
-            refuseBeyondLimit(client, clients.size() - UnauthenticatedClients.count(clients, null));
+            onAuthenticated(client);
         }
+    }
+
+    private void onAuthenticated(final ClientConnection client) {
+        source.gate().onClientProven(polled.sessionId());
+        refuseBeyondLimit(client, clients.size() - UnauthenticatedClients.count(clients, null));
     }
 
     private void refuseBeyondLimit(final ClientConnection client, final int count) {
@@ -398,20 +498,7 @@ public final class ClientGateway implements RequestSource {
             onDropped();
             return Action.CONTINUE;
         }
-        final DirectBuffer body = message.body;
-        int at = client.resumeAt(position);
-        while (at < body.capacity() && client.isServed()) {
-            if (!RequestEntry.isWhole(body, at)) {
-                violated(client, "a request is longer than its message");
-                break;
-            }
-            if (!take(client, body, at)) {
-                client.resumeFrom(position, at);
-                return Action.ABORT;
-            }
-            at += RequestEntry.alignedLength(RequestEntry.length(body, at));
-        }
-        return Action.CONTINUE;
+        return intake.onRequests(client, message.body, position) ? Action.CONTINUE : Action.ABORT;
     }
 
     private void violated(final ClientConnection client, final String what) {
@@ -419,91 +506,14 @@ public final class ClientGateway implements RequestSource {
         client.close(CloseReason.VIOLATION, what, nowNs);
     }
 
-    /** @return false when it must be offered again. */
-    private boolean take(final ClientConnection client, final DirectBuffer body, final int at) {
-        final int type = RequestEntry.type(body, at);
-        final int flags = RequestEntry.flags(body, at);
-        final int length = RequestEntry.length(body, at);
-        final int crc = RequestEntry.payloadCrc(body, at);
-        final int payload = at + RequestEntry.HEADER_LENGTH;
-        if (type < IngressDescriptor.COMMAND || type > IngressDescriptor.KEEP_ALIVE_SESSION ||
-            flags != 0 && flags != flagAllowedFor(type)) {
-            violated(client, "a request is of no known kind");
-            return true;
-        }
-        if (client.isReader() && type != IngressDescriptor.QUERY) {
-            violated(client, "a connection that was opened for reads sent something else");
-            return true;
-        }
-        if (client.inFlight() >= settings.inFlightMax()) {
-            violated(client, "more than " + settings.inFlightMax() + " requests were in flight");
-            return true;
-        }
-        if (Crc32c.compute(body, payload, length) != crc) {
-            violated(client, "a request does not match its checksum");
-            return true;
-        }
-        final long correlationId = RequestEntry.correlationId(body, at);
-        final int refusal = refusalOf(client, length);
-        if (refusal != 0) {
-            client.onTaken();
-            sink.refuse(client.clientId(), correlationId, refusal);
-            return true;
-        }
-        final int takenFlags = client.isLocal() ? IngressDescriptor.FLAG_LOCAL : flags;
-        // A new cluster logs its feature level right after its first commit. Session ids and sync entries depend on that entry.
-        final boolean needsCommit = type == IngressDescriptor.QUERY && !client.isReader() ||
-            (type == IngressDescriptor.OPEN_SESSION || type == IngressDescriptor.KEEP_ALIVE_SESSION) &&
-            sink.configuration().featureLevel() == FeatureLevel.BASE;
-        if (needsCommit && !sink.servesReads() ||
-            !offer(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
-            return false;
-        }
-        client.onTaken();
-        return true;
-    }
-
-    private static int flagAllowedFor(final int type) {
-        return switch (type) {
-            case IngressDescriptor.COMMAND -> IngressDescriptor.FLAG_SESSION;
-            case IngressDescriptor.QUERY -> IngressDescriptor.FLAG_UNORDERED;
-            default -> 0;
-        };
-    }
-
-    private boolean offer(
-        final int type,
-        final int clientId,
-        final long correlationId,
-        final int flags,
-        final int crc,
-        final DirectBuffer body,
-        final int offset,
-        final int length) {
-        try {
-            return sink.take(type, clientId, correlationId, flags, crc, body, offset, length);
-        } catch (final RuntimeException ex) {
-            sinkFailure = ex;
-            throw ex;
-        }
-    }
-
-    private int refusalOf(final ClientConnection client, final int length) {
-        if (client.isRedirecting() || !client.isReader() && !sink.acceptsCommands()) {
-            client.redirect(nowNs);
-            return ReplyStatus.NOT_LEADER;
-        }
-        if (stopping) {
-            return ReplyStatus.CLOSED;
-        }
-        return length > settings.requestBytesMax() ? ReplyStatus.TOO_LARGE : 0;
-    }
-
     private void onAdmin(final ClientConnection client) {
         final AdminHandler handler = message.context == ClientMessage.TO_ENGINE ? settings.engineHandler() : settings.adminHandler();
         if (!client.isAdministrative() || handler == null) {
             onDropped();
             client.close(CloseReason.VIOLATION, "this member answers no administrative requests", nowNs);
+            return;
+        }
+        if (!client.permitsAdmin(message, nowNs)) {
             return;
         }
         final AdminExchange exchange =

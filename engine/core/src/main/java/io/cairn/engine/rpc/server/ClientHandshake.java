@@ -17,12 +17,20 @@ final class ClientHandshake {
     private final List<byte[]> macKeys;
     private final ConnectRequest request;
     private final byte[] hello;
+    private final boolean isTlsRequired;
     private byte[] challenge;
     private byte[] answer;
     private AuthenticatedCodec codec;
 
-    ClientHandshake(final Authenticator authenticator, final List<byte[]> macKeys, final ConnectRequest request, final DirectBuffer hello) {
-        this.authenticator = authenticator;
+    /** @param isTlsRequired whether only a certificate authenticates this client: it has asked for TLS, or the member requires it. */
+    ClientHandshake(
+        final Authenticator authenticator,
+        final List<byte[]> macKeys,
+        final ConnectRequest request,
+        final DirectBuffer hello,
+        final boolean isTlsRequired) {
+        this.authenticator = isTlsRequired ? null : authenticator;
+        this.isTlsRequired = isTlsRequired;
         this.macKeys = macKeys;
         this.request = request;
         this.hello = bytes(hello);
@@ -35,7 +43,7 @@ final class ClientHandshake {
     }
 
     boolean isRequired() {
-        return authenticator != null;
+        return authenticator != null || isTlsRequired;
     }
 
     /** @return whether the client has given a good answer. */
@@ -45,7 +53,7 @@ final class ClientHandshake {
 
     /** @return whether all messages from the client's answer on must have a MAC. */
     boolean usesMac() {
-        return !macKeys.isEmpty() && ConnectionMac.isMarked(hello);
+        return !isTlsRequired && !macKeys.isEmpty() && ConnectionMac.isMarked(hello);
     }
 
     /** @return the codec of the secret that the client has; null until {@link #selectKey} has found it. */
@@ -84,6 +92,11 @@ final class ClientHandshake {
         if (usesMac() == (codec != null) && authenticator.isAnswerGood(hello, challenge, given)) {
             answer = given;
         }
+    }
+
+    /** Completes the handshake of a client that TLS has authenticated. */
+    void onTlsOpened() {
+        answer = new byte[0];
     }
 
     /** @return the member's own proof; empty without a secret. */

@@ -2,6 +2,7 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.gateway.AdminHandler;
+import io.cairn.engine.net.tls.MemberTls;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.function.LongSupplier;
@@ -21,6 +22,7 @@ import java.util.function.LongSupplier;
  * @param mtuLength          bytes of a datagram towards a client, or {@link io.cairn.engine.net.driver.Datagrams#BY_NETWORK}.
  * @param timeoutNs          silence after which a client counts as gone; half of it without reading does the same.
  * @param authenticator      null where everyone may come in.
+ * @param tls                how the member uses TLS.
  * @param adminHandler       null where nothing is administered.
  * @param engineHandler      answers for the engine itself.
  * @param clock              monotonic.
@@ -38,6 +40,7 @@ public record GatewaySettings(
     int mtuLength,
     long timeoutNs,
     Authenticator authenticator,
+    MemberTls tls,
     AdminHandler adminHandler,
     AdminHandler engineHandler,
     NanoClock clock) {

@@ -13,6 +13,9 @@ import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.driver.Datagrams;
 import io.cairn.engine.net.driver.SharedSockets;
 import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.net.tls.FrameSink;
+import io.cairn.engine.net.tls.PublicationSink;
+import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.rpc.protocol.AuthenticatedCodec;
 import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
@@ -44,6 +47,7 @@ final class ReplyPublisher {
     private final GatewaySettings settings;
     private final ConnectRequest request;
     private final MessageWriter writer;
+    private final PublicationSink frames = new PublicationSink();
     private final ClientMessage message = new ClientMessage();
     private Purpose purpose;
     /** Of the publication that was requested; {@link Aeron#NULL_VALUE} once it is there. */
@@ -54,6 +58,7 @@ final class ReplyPublisher {
     private int partedBytes;
     private boolean isBroken;
     private boolean isBlocked;
+    private boolean hasSent;
     private long blockedSinceNs;
     private long lastSentNs;
 
@@ -138,7 +143,7 @@ final class ReplyPublisher {
 
     /** @return the longest body that fits one datagram. */
     int frameBytesMax() {
-        return publication.maxPayloadLength() - ClientCodec.PREFIX_LENGTH;
+        return writer.frameBytesMax(publication);
     }
 
     /** @return the longest body that this client can be sent, whole or in parts. */
@@ -150,6 +155,20 @@ final class ReplyPublisher {
 
     void authenticate(final AuthenticatedCodec codec) {
         writer.authenticate(codec);
+    }
+
+    void encrypt(final TlsSession session) {
+        writer.encrypt(session);
+    }
+
+    /** @return the current publication, for the frames of a TLS session. */
+    FrameSink frames() {
+        return frames.wrap(publication);
+    }
+
+    /** @return true once anything has been sent with {@link #send}. */
+    boolean hasSent() {
+        return hasSent;
     }
 
     /** @return the next message, for the caller to fill in and {@link #send}. */
@@ -195,6 +214,7 @@ final class ReplyPublisher {
         if (result > 0) {
             lastSentNs = nowNs;
             isBlocked = false;
+            hasSent = true;
             return true;
         }
         if (result == Publication.CLOSED || result == Publication.MAX_POSITION_EXCEEDED) {

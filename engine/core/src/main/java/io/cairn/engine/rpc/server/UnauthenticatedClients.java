@@ -18,6 +18,8 @@ final class UnauthenticatedClients {
     static final int PLACES = 32;
 
     private static final long FAIR_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    /** TLS handshakes take milliseconds each, and run one after the other. */
+    private static final long FAIR_TLS_NS = TimeUnit.SECONDS.toNanos(2);
 
     private UnauthenticatedClients() {
     }
@@ -49,6 +51,7 @@ final class UnauthenticatedClients {
             }
         }
         final boolean isGreedy = most > count(clients, address) + 1;
-        return found >= 0 && (isGreedy || clients.get(found).ageNs(nowNs) >= FAIR_NS) ? found : -1;
+        final long fairNs = found >= 0 && clients.get(found).tlsSession() != null ? FAIR_TLS_NS : FAIR_NS;
+        return found >= 0 && (isGreedy || clients.get(found).ageNs(nowNs) >= fairNs) ? found : -1;
     }
 }

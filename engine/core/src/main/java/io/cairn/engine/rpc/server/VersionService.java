@@ -6,12 +6,12 @@ import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
 
+import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -40,6 +40,8 @@ public final class VersionService implements AutoCloseable {
     private final Supplier<ReadView> views;
     private final Version.Source snapshots;
     private final LongSupplier appliedIndex;
+    /** Unpredictable, because the id is all that a client needs to read a version. */
+    private final SecureRandom ids = new SecureRandom();
     private final Map<Long, Held> versions = new HashMap<>();
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, VersionService::newThread);
 
@@ -65,10 +67,12 @@ public final class VersionService implements AutoCloseable {
     /** A version, and when somebody asked for it last. */
     private static final class Held {
         private final Version version;
+        private final int kind;
         private final String client;
         private long askedNs = System.nanoTime();
 
-        Held(final Version version, final String client) {
+        Held(final Version version, final int kind, final String client) {
+            this.kind = kind;
             this.client = client;
             this.version = version;
         }
@@ -105,10 +109,15 @@ public final class VersionService implements AutoCloseable {
                     return VersionReply.without(VersionReply.ELSEWHERE, "this member holds " + versions.size() +
                         " versions for readers, and has applied entry " + appliedIndex.getAsLong());
                 }
-                id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+                id = ids.nextLong(1, Long.MAX_VALUE);
                 versions.put(id, new Held(
-                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.leastIndex()) : new ViewVersion(views.get()), client));
+                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.leastIndex()) : new ViewVersion(views.get()),
+                    request.kind(), client));
                 awaitEnd(id);
+            }
+            // The gateway has checked the client's role against the kind, so a request must not reach a version of another kind.
+            if (versions.containsKey(id) && versions.get(id).kind != request.kind()) {
+                return VersionReply.without(VersionReply.GONE, "it is of another kind");
             }
             final Held held = request.isLast() ? versions.remove(id) : versions.get(id);
             return held == null ? VersionReply.without(VersionReply.GONE, "it was not read for too long") : reply(request, id, held);

@@ -97,11 +97,18 @@ final class GateTest {
     @Test
     void shouldTakeAPassWhenStrangersHaveAllPlaces() {
         assertEquals(PendingStreams.PLACES / 2, admittedOfAHundred(ONE, TERM));
-        assertEquals(PendingStreams.PLACES / 2, admittedOfAHundred(TWO, TERM));
-        assertEquals(0, admittedOfAHundred(THREE, TERM));
+        assertEquals(PendingStreams.PLACES / 4, admittedOfAHundred(TWO, TERM), "a host takes half of what is free");
+        assertEquals(PendingStreams.PLACES / 8, admittedOfAHundred(THREE, TERM));
+        assertEquals(0, admittedOfAHundred(ONE, TERM));
         assertEquals(TAKE, show(clients, withPass(SECRET, clients.ticket(ONE, nowNs)), ONE));
         gate.onClientProven(1);
         assertEquals(1, admittedOfAHundred(THREE, TERM), "who has proven itself needs no place");
+        gate.onReleased(Gate.Port.CONTROL, 2);
+        gate.onReleased(Gate.Port.CONTROL, 3);
+        assertEquals(0, admittedOfAHundred(THREE, TERM));
+        gate.onReleased(Gate.Port.CLIENTS, 2);
+        gate.onReleased(Gate.Port.CLIENTS, 3);
+        assertEquals(1, admittedOfAHundred(THREE, TERM), "a stream that has ended needs no place");
     }
 
     @Test

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 final class AdaptiveWindowTest {
     private static final int MAX = 2 << 20;
 
-    private final AdaptiveWindow window = new AdaptiveWindow(MAX);
+    private final AdaptiveWindow window = new AdaptiveWindow(MAX, () -> { });
     private long position;
 
     private int receive(final int bytes, final boolean isGapFound) {
@@ -42,6 +42,6 @@ final class AdaptiveWindowTest {
         for (int i = 0; i < 4; i++) {
             assertEquals(AdaptiveWindow.LENGTH_MIN, receive(MAX, true));
         }
-        assertEquals(1 << 15, new AdaptiveWindow(1 << 15).initialWindowLength());
+        assertEquals(1 << 15, new AdaptiveWindow(1 << 15, () -> { }).initialWindowLength());
     }
 }

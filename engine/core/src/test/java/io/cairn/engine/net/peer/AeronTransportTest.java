@@ -9,6 +9,7 @@ import io.cairn.engine.net.auth.PeerAuthenticator;
 import io.cairn.engine.net.driver.GivenAeron;
 import io.cairn.engine.net.driver.HostAddresses;
 import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.net.tls.MemberTls;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
@@ -112,7 +113,8 @@ final class AeronTransportTest {
             .useConductorAgentInvoker(true)
             .driverAgentInvoker(driver.sharedAgentInvoker()));
         clients.add(aeron);
-        final AeronTransport transport = new AeronTransport(new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, guard);
+        final AeronTransport transport = new AeronTransport(
+            new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, guard, MemberTls.off(), null, System::nanoTime);
         transport.reach(configuration(members));
         transports.add(transport);
         return transport;

@@ -1,0 +1,83 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.TlsMode;
+import io.cairn.engine.net.tls.MemberTls;
+import io.cairn.engine.net.tls.RefusalLog;
+import io.cairn.engine.net.tls.TlsService;
+import io.cairn.engine.node.events.SecurityEvents;
+import io.cairn.engine.node.storage.AuthRequiredMarker;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
+
+/**
+ * Resolves {@code tls.mode} for one start of a member.
+ *
+ * <p>{@code auto} depends on the data directory. If it always meant {@code require}, the first member of a running cluster to get certificates would
+ * cut itself off. If it always meant {@code accept}, new clusters would allow clear text. So the directory records that TLS is required: when it is
+ * created with certificates, or started with {@code require}. Such a directory refuses to start without certificates, so that a forgotten flag
+ * cannot expose its data. An explicit {@code accept} or {@code off} removes the record.
+ */
+final class MemberCertificates {
+    private MemberCertificates() {
+    }
+
+    /** Checks what can be checked before the data directory is opened. */
+    static void check(final ClusterContext cluster, final EffectiveConfiguration configuration) {
+        final TlsMode mode = configured(configuration);
+        if (cluster.tlsSettings() == null && (mode == TlsMode.ACCEPT || mode == TlsMode.REQUIRE)) {
+            throw new EngineException("tls.mode=" + configuration.text(ConfigKeys.TLS_MODE) + ", and member " + cluster.memberId() +
+                " has no certificate: pass --cacert, --cert and --key, or call ClusterContext.tls");
+        }
+        if (cluster.tlsSettings() != null && mode != TlsMode.OFF) {
+            cluster.tlsSettings().check();
+        }
+    }
+
+    /** @return false if the member will accept clear text whatever its directory says. */
+    static boolean mayRequireTls(final ClusterContext cluster, final EffectiveConfiguration configuration) {
+        return cluster.tlsSettings() != null && configured(configuration) != TlsMode.OFF && configured(configuration) != TlsMode.ACCEPT;
+    }
+
+    private static TlsMode configured(final EffectiveConfiguration configuration) {
+        return configuration.choice(ConfigKeys.TLS_MODE, TlsMode.class);
+    }
+
+    /**
+     * @param isNew whether the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
+     * @return with a service that is not started yet.
+     */
+    static MemberTls open(
+        final ClusterContext cluster,
+        final EffectiveConfiguration configuration,
+        final AuthRequiredMarker mark,
+        final boolean isNew,
+        final SecurityEvents events) {
+        final TlsMode mode = configured(configuration) == TlsMode.AUTO ? resolve(cluster, mark, isNew, events) : configured(configuration);
+        final TlsService service = mode == TlsMode.OFF ? null : new TlsService(cluster.tlsSettings(), true, events::log, SystemEpochClock.INSTANCE);
+        if (mode == TlsMode.REQUIRE) {
+            mark.require();
+        } else {
+            mark.clear();
+        }
+        return new MemberTls(service, mode == TlsMode.REQUIRE, new RefusalLog(events::onRefused, SystemNanoClock.INSTANCE));
+    }
+
+    private static TlsMode resolve(final ClusterContext cluster, final AuthRequiredMarker mark, final boolean isNew, final SecurityEvents events) {
+        if (cluster.tlsSettings() == null && mark.isRequired()) {
+            throw new EngineException("member " + cluster.memberId() + " required TLS at its last start, and has no certificate now: pass " +
+                "--cacert, --cert and --key, or set tls.mode=off");
+        }
+        if (cluster.tlsSettings() == null) {
+            return TlsMode.OFF;
+        }
+        if (isNew || mark.isRequired()) {
+            return TlsMode.REQUIRE;
+        }
+        events.log(true, "clear text is still accepted, because this directory was used without TLS: when all members and clients have " +
+            "certificates, start each member once with tls.mode=require");
+        return TlsMode.ACCEPT;
+    }
+}

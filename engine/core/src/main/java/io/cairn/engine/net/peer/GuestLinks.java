@@ -1,0 +1,108 @@
+package io.cairn.engine.net.peer;
+
+import io.aeron.Aeron;
+import io.cairn.engine.net.Endpoints;
+import io.cairn.engine.net.driver.TransportChannels;
+import org.agrona.CloseHelper;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Temporary control links to peers that are not in the configuration, such as a member that waits to be added. A TLS handshake needs a way back
+ * before the peer is authenticated, so these links are few, small and short-lived, and the endpoint that a peer claims is validated. Aeron sends
+ * nothing but setup frames to an address that does not answer. Owner: the Sequencer's thread.
+ */
+final class GuestLinks {
+    private static final int LINKS_MAX = 8;
+    private static final long LIFETIME_NS = 2 * TlsStream.HANDSHAKE_NS;
+    private static final String OCTET = "(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
+    private static final Pattern ADDRESS = Pattern.compile(OCTET + "(\\." + OCTET + "){3}|\\[[\\p{XDigit}:.]*:[\\p{XDigit}:.]*(%[\\w.-]+)?]");
+    private static final Pattern NAME = Pattern.compile("[\\w.-]+");
+
+    private static final class Guest {
+        private final int member;
+        private final String endpoint;
+        /** Its own, so that nothing is remembered of a peer that does not authenticate. */
+        private final TransportChannels channels;
+        private final long sinceNs;
+        private PeerLink link;
+
+        private Guest(final int member, final String endpoint, final TransportChannels channels, final long sinceNs) {
+            this.member = member;
+            this.endpoint = endpoint;
+            this.channels = channels;
+            this.sinceNs = sinceNs;
+        }
+    }
+
+    private final TransportChannels channels;
+    private final List<Guest> guests = new ArrayList<>();
+
+    GuestLinks(final TransportChannels channels) {
+        this.channels = channels;
+    }
+
+    /** @return true if a link to that endpoint can be requested without blocking on DNS or confusing the driver. */
+    boolean isUsable(final String endpoint) {
+        if (channels.isSharedMemory()) {
+            return true;
+        }
+        final String host = Endpoints.host(endpoint);
+        if (!TransportChannels.isMemberPort(Endpoints.port(endpoint))) {
+            return false;
+        }
+        try {
+            return Endpoints.isAddress(host) ? ADDRESS.matcher(host).matches() && isUnicast(InetAddress.getByName(host)) :
+                NAME.matcher(host).matches();
+        } catch (final UnknownHostException ex) {
+            return false;
+        }
+    }
+
+    private static boolean isUnicast(final InetAddress address) {
+        return !address.isMulticastAddress() && !address.isAnyLocalAddress();
+    }
+
+    /**
+     * @param endpoint one that {@link #isUsable}.
+     * @return the link, which is requested by the first call; null while it is not there, or if there are too many.
+     */
+    PeerLink linkTo(final int member, final String endpoint, final long nowNs) {
+        for (int i = 0; i < guests.size(); i++) {
+            if (guests.get(i).member == member && guests.get(i).endpoint.equals(endpoint)) {
+                return guests.get(i).link;
+            }
+        }
+        if (guests.size() < LINKS_MAX) {
+            final TransportChannels own = channels.emptyCopy();
+            own.endpoint(member, channels.isSharedMemory() ? null : endpoint);
+            guests.add(new Guest(member, endpoint, own, nowNs));
+        }
+        return null;
+    }
+
+    /** @return amount of work done. */
+    int doWork(final Aeron aeron, final long nowNs) {
+        int work = 0;
+        for (int i = guests.size() - 1; i >= 0; i--) {
+            final Guest guest = guests.get(i);
+            if (nowNs - guest.sinceNs > LIFETIME_NS) {
+                CloseHelper.close(guests.remove(i).link);
+            } else if (guest.link != null) {
+                work += guest.link.doWork(nowNs);
+            } else if (guest.channels.place(guest.member) != null) {
+                guest.link = new PeerLink(aeron, guest.channels.controlOf(guest.member), guest.channels.controlStreamOf(guest.member));
+            }
+        }
+        return work;
+    }
+
+    void clear() {
+        guests.forEach(guest -> CloseHelper.close(guest.link));
+        guests.clear();
+    }
+}

@@ -1,0 +1,182 @@
+package io.cairn.engine.net.peer;
+
+import io.aeron.Aeron;
+import io.cairn.engine.cluster.membership.Hello;
+import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.Membership;
+
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+
+/**
+ * The control and log publications to every member of the configuration, and to every guest: a peer that is not in the configuration but has
+ * introduced itself. Links follow a member whose name resolves to a new address. Owner: the Sequencer's thread.
+ */
+final class PeerLinks {
+    private static final long RESOLVE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** Eight introductions. */
+    private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
+
+    private final int selfId;
+    private final TransportChannels channels;
+    private final IntConsumer onUnlinked;
+    private final PeerLink[] control = new PeerLink[Membership.MEMBERS_MAX];
+    private final PeerLink[] log = new PeerLink[Membership.MEMBERS_MAX];
+    /** The address that a member's links lead to, and the endpoint that was resolved to it. */
+    private final String[] linkedTo = new String[Membership.MEMBERS_MAX];
+    private final String[] linkedAs = new String[Membership.MEMBERS_MAX];
+    /** When each member last introduced itself, and when it last did so without reporting that it does not hear this one. */
+    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final long[] reachedNs = new long[Membership.MEMBERS_MAX];
+    /** Null while there is no media driver. */
+    private Aeron aeron;
+    private long nowNs;
+    private long resolvedNs;
+    private long linked;
+    private long members;
+    private long guests;
+
+    /** @param onUnlinked called with a member whose links were closed. */
+    PeerLinks(final int selfId, final TransportChannels channels, final IntConsumer onUnlinked, final long nowNs) {
+        this.selfId = selfId;
+        this.channels = channels;
+        this.onUnlinked = onUnlinked;
+        this.nowNs = nowNs;
+        resolvedNs = nowNs;
+        Arrays.fill(heardNs, nowNs);
+        Arrays.fill(reachedNs, nowNs);
+    }
+
+    /** Closes all links, and makes them again with the given client unless that is null. */
+    void attach(final Aeron client) {
+        link(0);
+        aeron = client;
+        relink();
+    }
+
+    void configure(final ClusterConfiguration configuration) {
+        long wanted = 0;
+        for (long rest = configuration.membership().members() & ~(1L << selfId); rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            if (isReachable(id, configuration.endpoint(id))) {
+                wanted |= 1L << id;
+            }
+        }
+        members = wanted;
+        relink();
+    }
+
+    /** See {@link Transport#meet}. */
+    void meet(final int id, final String endpoint) {
+        if (id == selfId || isConfigured(id)) {
+            return;
+        }
+        final String place = endpoint == null || endpoint.isEmpty() ? null : endpoint;
+        final boolean isKnown = (guests & 1L << id) != 0 && (place == null || place.equals(channels.endpoint(id)));
+        if (!isKnown && isReachable(id, place)) {
+            guests |= 1L << id;
+            relink();
+        }
+    }
+
+    /** The endpoint came from a peer or an operator, and may be invalid. */
+    private boolean isReachable(final int id, final String endpoint) {
+        try {
+            return channels.endpoint(id, endpoint);
+        } catch (final IllegalArgumentException ex) {
+            return false;
+        }
+    }
+
+    private void relink() {
+        if (aeron != null) {
+            link(members | guests);
+        }
+    }
+
+    private void link(final long wanted) {
+        for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
+            final long bit = 1L << id;
+            final String place = (wanted & bit) == 0 ? null : placeOf(id);
+            if ((linked & bit) != 0 && !linkedTo[id].equals(place)) {
+                control[id].close();
+                log[id].close();
+                control[id] = null;
+                log[id] = null;
+                onUnlinked.accept(id);
+                linked &= ~bit;
+            }
+            if (place != null && (linked & bit) == 0) {
+                linkedTo[id] = place;
+                linkedAs[id] = channels.endpoint(id);
+                control[id] = new PeerLink(aeron, channels.controlOf(id), channels.controlStreamOf(id));
+                log[id] = new PeerLink(aeron, channels.logOf(id), channels.logStreamOf(id));
+                linked |= bit;
+            }
+        }
+    }
+
+    /**
+     * A member that hears this one keeps its address, whatever DNS says; the name of any other is resolved again and again. A connected
+     * publication is not enough, because another member may listen at that address now.
+     */
+    private String placeOf(final int id) {
+        final boolean isReached = isConnected(id) && nowNs - reachedNs[id] < SILENCE_NS;
+        return isReached && Objects.equals(linkedAs[id], channels.endpoint(id)) ? linkedTo[id] : channels.place(id);
+    }
+
+    /** @return amount of work done. */
+    int doWork(final long timeNs) {
+        nowNs = timeNs;
+        if (nowNs - resolvedNs > RESOLVE_INTERVAL_NS) {
+            resolvedNs = nowNs;
+            relink();
+        }
+        int work = 0;
+        for (long rest = linked; rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            work += control[id].doWork(nowNs) + log[id].doWork(nowNs);
+        }
+        return work;
+    }
+
+    void onIntroduction(final Hello introduction) {
+        heardNs[introduction.from] = nowNs;
+        reachedNs[introduction.from] = introduction.isUnheard ? reachedNs[introduction.from] : nowNs;
+    }
+
+    /** @return true if the member has not introduced itself lately. */
+    boolean isSilent(final int id) {
+        return nowNs - heardNs[id] >= SILENCE_NS;
+    }
+
+    boolean isConfigured(final int id) {
+        return (members & 1L << id) != 0;
+    }
+
+    boolean isConnected(final int id) {
+        return log[id] != null && log[id].isConnected() && control[id].isConnected();
+    }
+
+    /** @return mask of the members that have links. */
+    long linked() {
+        return linked;
+    }
+
+    /** @return the control links by member, null where there is none; a live view. */
+    PeerLink[] control() {
+        return control;
+    }
+
+    /** @return the log links by member, null where there is none; a live view. */
+    PeerLink[] log() {
+        return log;
+    }
+
+    TransportChannels channels() {
+        return channels;
+    }
+}

@@ -1,0 +1,32 @@
+package io.cairn.engine.net.peer;
+
+import io.cairn.engine.raft.Membership;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+/** For each member, the latest reason why it could not be authenticated. A reason is forgotten unless it recurs. Thread safe. */
+final class PeerNotices {
+    private static final long KEPT_NS = TimeUnit.SECONDS.toNanos(4);
+
+    private record Notice(String text, long setNs) {
+    }
+
+    private final AtomicReferenceArray<Notice> notices = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
+
+    void set(final int member, final String text, final long nowNs) {
+        notices.set(member, new Notice(text, nowNs));
+    }
+
+    /** @return true if the member's reason is recent, so that a repetition need not be reported. */
+    boolean isFresh(final int member, final long nowNs) {
+        final Notice notice = notices.get(member);
+        return notice != null && nowNs - notice.setNs < KEPT_NS / 2;
+    }
+
+    /** @return the member's reason, or null. */
+    String of(final int member, final long nowNs) {
+        final Notice notice = notices.get(member);
+        return notice != null && nowNs - notice.setNs < KEPT_NS ? notice.text : null;
+    }
+}

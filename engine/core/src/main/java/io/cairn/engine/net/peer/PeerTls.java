@@ -1,0 +1,222 @@
+package io.cairn.engine.net.peer;
+
+import io.aeron.Aeron;
+import io.aeron.Image;
+import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.tls.FrameSink;
+import io.cairn.engine.net.tls.TlsFrame;
+import io.cairn.engine.raft.Membership;
+import org.agrona.DirectBuffer;
+
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * TLS between this member and the others: the sessions of the control and log streams, and the return frames of all three streams. It also
+ * decides which members still get clear text while a cluster migrates.
+ *
+ * <p>Owner: the Sequencer's thread. {@link #sendsClearText} may be called by any.
+ */
+final class PeerTls {
+    /** Eight of the introductions that members send each other. */
+    private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
+
+    /** Takes decrypted messages. */
+    @FunctionalInterface
+    interface Handler {
+        /** @return false to get the message again. */
+        boolean onMessage(int member, DirectBuffer buffer, int length);
+    }
+
+    private final TlsStream control;
+    private final PeerLinks links;
+    private final Gate gate;
+    private final Handler handler;
+    private final GuestLinks guests;
+    private final TlsSender[] controlSenders = new TlsSender[Membership.MEMBERS_MAX];
+    private final TlsSender[] logSenders = new TlsSender[Membership.MEMBERS_MAX];
+    private final TlsReceiver controlReceiver;
+    private final TlsReceiver logReceiver;
+    private final TransferTls transfers;
+    /** For each member: when it was last heard over TLS, when it last sent OPEN, and the Aeron session on which it authenticated. */
+    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final long[] openedNs = new long[Membership.MEMBERS_MAX];
+    private final int[] aeronSessionIds = new int[Membership.MEMBERS_MAX];
+    private final String[] endpoints = new String[Membership.MEMBERS_MAX];
+    /** Masks of members: those whose senders were polled in the last cycle, and those whose control session was ready then. */
+    private long polled;
+    private long ready;
+    private volatile long encrypted;
+    private long nowNs;
+
+    PeerTls(final TlsStream control, final PeerLinks links, final Gate gate, final Handler handler, final long nowNs) {
+        this.control = control;
+        this.links = links;
+        this.gate = gate;
+        this.handler = handler;
+        this.nowNs = nowNs;
+        guests = new GuestLinks(links.channels());
+        final TlsStream log = control.withId(TlsStream.LOG, control.wakeOwner());
+        Arrays.setAll(controlSenders, member -> new TlsSender(control, member));
+        Arrays.setAll(logSenders, member -> new TlsSender(log, member));
+        controlReceiver = new TlsReceiver(control, new Members(true));
+        logReceiver = new TlsReceiver(log, new Members(false));
+        transfers = new TransferTls(control);
+        Arrays.fill(heardNs, nowNs - SILENCE_NS);
+        Arrays.fill(openedNs, nowNs);
+    }
+
+    TransferTls transfers() {
+        return transfers;
+    }
+
+    /** Opens sessions and sends waiting ciphertext. @return amount of work done. */
+    int doWork(final Aeron aeron, final long timeNs) {
+        nowNs = timeNs;
+        int work = guests.doWork(aeron, nowNs) + transfers.sendReturns(links.control());
+        long readyNow = 0;
+        long heard = 0;
+        for (long rest = links.linked() | polled; rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            publishEndpoint(id);
+            work += doWork(controlSenders[id], links.control()[id]);
+            readyNow |= controlSenders[id].isReady() ? 1L << id : 0;
+            heard |= nowNs - heardNs[id] < SILENCE_NS ? 1L << id : 0;
+            if ((ready & ~readyNow & 1L << id) != 0) {
+                // A follower's log stream is idle, so it would learn that the peer has lost its session only after the next election.
+                logSenders[id].restart(nowNs);
+            }
+            work += doWork(logSenders[id], links.log()[id]);
+        }
+        if ((readyNow & heard) != encrypted || polled != links.linked()) {
+            encrypted = readyNow & heard;
+            control.tls().clearTextMembers(Long.bitCount(links.linked() & ~encrypted));
+        }
+        polled = links.linked();
+        ready = readyNow;
+        return work;
+    }
+
+    private int doWork(final TlsSender sender, final PeerLink link) {
+        return sender.doWork(link == null ? null : link.publication(), link, nowNs);
+    }
+
+    private void publishEndpoint(final int id) {
+        final String endpoint = links.control()[id] == null ? null : Objects.requireNonNullElse(links.channels().endpoint(id), "");
+        if (!Objects.equals(endpoint, endpoints[id])) {
+            endpoints[id] = endpoint;
+            transfers.endpoint(id, endpoint);
+        }
+    }
+
+    /** Advances inbound handshakes, and delivers the messages that were declined before. @return amount of work done. */
+    int poll() {
+        return controlReceiver.doWork(nowNs) + logReceiver.doWork(nowNs);
+    }
+
+    /** @return false if the frame must be offered again. */
+    boolean onFrame(final boolean isControl, final DirectBuffer buffer, final int offset, final int length, final Image image) {
+        if (!TlsFrame.has(buffer, offset, TlsFrame.RETURN)) {
+            if (TlsFrame.kind(buffer, offset) == TlsFrame.OPEN && control.isAddressed(buffer, offset)) {
+                openedNs[TlsFrame.from(buffer, offset)] = nowNs;
+            }
+            return (isControl ? controlReceiver : logReceiver).onFrame(buffer, offset, length, image, nowNs);
+        }
+        if (isControl && control.isAddressed(buffer, offset) && endpoints[TlsFrame.from(buffer, offset)] != null) {
+            onReturn(TlsFrame.from(buffer, offset), buffer, offset, length, image);
+        }
+        return true;
+    }
+
+    /** While a member is heard, only the image on which it authenticated may affect the sessions to it. Session ids are no secret on the wire. */
+    private void onReturn(final int member, final DirectBuffer buffer, final int offset, final int length, final Image image) {
+        if (controlSenders[member].isReady() && nowNs - heardNs[member] < SILENCE_NS && image.sessionId() != aeronSessionIds[member]) {
+            return;
+        }
+        switch (TlsFrame.stream(buffer, offset)) {
+            case TlsStream.CONTROL -> controlSenders[member].onReturn(buffer, offset, length, endpoints[member], nowNs);
+            case TlsStream.LOG -> logSenders[member].onReturn(buffer, offset, length, endpoints[member], nowNs);
+            default -> transfers.onReturn(buffer, offset, length);
+        }
+    }
+
+    /** A peer with that member's id has sent clear text, which is refused. A member that accepts both does so until its session is open. */
+    void onClearText(final int member) {
+        if (nowNs - openedNs[member] > SILENCE_NS && nowNs - heardNs[member] > SILENCE_NS && !control.notices().isFresh(member, nowNs)) {
+            final String text = "member " + member + " does not use TLS and is ignored: start it with --cacert, --cert and --key, or this member " +
+                "with tls.mode=accept";
+            control.notices().set(member, text, nowNs);
+            control.tls().refusals().refuse(text);
+        }
+    }
+
+    /**
+     * A member that accepts clear text uses it until TLS works in both directions, and again if the peer falls silent over TLS, because the peer may
+     * have been restarted without certificates.
+     */
+    boolean sendsClearText(final int member) {
+        return !control.tls().isRequired() && (encrypted & 1L << member) == 0;
+    }
+
+    /** @return false if the message was not taken. */
+    boolean send(final boolean isControl, final int member, final DirectBuffer prefix, final int prefixLength, final DirectBuffer body) {
+        final PeerLink link = (isControl ? links.control() : links.log())[member];
+        final TlsSender sender = (isControl ? controlSenders : logSenders)[member];
+        return sender.send(link.publication(), link, prefix, prefixLength, body, 0, body.capacity());
+    }
+
+    long refusedCount() {
+        return controlReceiver.refusedCount() + logReceiver.refusedCount() + transfers.receiver().refusedCount();
+    }
+
+    /** The media driver is gone, or the transport is closed. */
+    void clear() {
+        controlReceiver.clear();
+        logReceiver.clear();
+        guests.clear();
+    }
+
+    /** Only the control port admits peers that are not linked yet. */
+    private final class Members implements TlsReceiver.Members {
+        private final boolean isControl;
+
+        private Members(final boolean isControl) {
+            this.isControl = isControl;
+        }
+
+        @Override
+        public String endpointOf(final int member, final String claimed) {
+            if (!isControl || links.isConfigured(member)) {
+                return endpoints[member];
+            }
+            return guests.isUsable(claimed) ? claimed : null;
+        }
+
+        @Override
+        public FrameSink returnPath(final int member, final String endpoint) {
+            final boolean isLinked = endpoint == null || control.isSharedMemory() && endpoints[member] != null || endpoint.equals(endpoints[member]);
+            final PeerLink link = isLinked ? links.control()[member] : isControl ? guests.linkTo(member, endpoint, nowNs) : null;
+            return link != null && link.isConnected() ? link : null;
+        }
+
+        @Override
+        public void onAuthenticated(final int member, final String endpoint, final int aeronSessionId) {
+            if (isControl) {
+                heardNs[member] = nowNs;
+                aeronSessionIds[member] = aeronSessionId;
+                gate.onMemberProven(aeronSessionId);
+                links.meet(member, endpoint);
+                publishEndpoint(member);
+                controlSenders[member].onMemberUp(nowNs);
+            }
+            logSenders[member].onMemberUp(nowNs);
+        }
+
+        @Override
+        public boolean onMessage(final int member, final DirectBuffer buffer, final int length) {
+            heardNs[member] = nowNs;
+            return handler.onMessage(member, buffer, length);
+        }
+    }
+}

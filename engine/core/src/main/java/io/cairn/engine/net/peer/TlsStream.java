@@ -1,0 +1,51 @@
+package io.cairn.engine.net.peer;
+
+import io.cairn.engine.net.tls.MemberTls;
+import io.cairn.engine.net.tls.TlsEnd;
+import io.cairn.engine.net.tls.TlsFailure;
+import io.cairn.engine.net.tls.TlsFrame;
+import io.cairn.engine.net.tls.TlsPeer;
+import io.cairn.engine.net.tls.TlsSession;
+import io.cairn.engine.raft.Membership;
+import org.agrona.DirectBuffer;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * What the senders and the receiver of one of a member's three streams have in common.
+ *
+ * @param id             one of the constants.
+ * @param endpoint       of this member; empty if it has none.
+ * @param isSharedMemory true if members have no host names to verify.
+ * @param wakeOwner      wakes the thread that owns the stream.
+ */
+record TlsStream(int id, int selfId, String endpoint, boolean isSharedMemory, MemberTls tls, PeerNotices notices, Runnable wakeOwner) {
+    static final int CONTROL = 1;
+    static final int LOG = 2;
+    static final int SNAPSHOTS = 3;
+    /** A handshake that takes longer is abandoned. */
+    static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
+
+    TlsStream withId(final int newId, final Runnable newWakeOwner) {
+        return new TlsStream(newId, selfId, endpoint, isSharedMemory, tls, notices, newWakeOwner);
+    }
+
+    TlsSession newSession(final TlsEnd end, final int member, final String memberEndpoint, final TlsFrame frames) {
+        final TlsPeer peer = TlsPeer.member(Integer.toString(member), isSharedMemory ? null : memberEndpoint);
+        return new TlsSession(tls.service(), end, peer, frames, TlsSession.MESSAGE_BYTES_MAX, wakeOwner);
+    }
+
+    /** Logs a failure that an operator must fix, and shows it in this member's status while that member is not heard. */
+    void report(final int member, final TlsFailure failure, final long nowNs) {
+        if (failure.needsAttention()) {
+            tls.refusals().refuse(failure.text());
+            notices.set(member, failure.text(), nowNs);
+        }
+    }
+
+    /** @return true if the frame claims to be from another member and for this one. */
+    boolean isAddressed(final DirectBuffer buffer, final int offset) {
+        final int from = TlsFrame.from(buffer, offset);
+        return from < Membership.MEMBERS_MAX && from != selfId && TlsFrame.to(buffer, offset) == selfId;
+    }
+}

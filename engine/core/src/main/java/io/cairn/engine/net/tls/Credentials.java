@@ -1,0 +1,101 @@
+package io.cairn.engine.net.tls;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
+
+/** One version of a member's or client's certificate, key and trusted CAs. Immutable: a reload makes a new one. */
+final class Credentials {
+    private static final String PROTOCOL = "TLSv1.3";
+
+    private final SSLContext context;
+    /** Both null with the application's context. */
+    private final X509Certificate[] chain;
+    private final Authorities authorities;
+
+    Credentials(final SSLContext context) {
+        this.context = context;
+        chain = null;
+        authorities = null;
+    }
+
+    /** @throws EngineException if a file is not valid, or the key does not belong to the certificate. */
+    Credentials(final PemFile caFile, final PemFile certificateFile, final PemFile keyFile) {
+        final List<X509Certificate> trusted = caFile.certificates();
+        chain = certificateFile.certificates().toArray(new X509Certificate[0]);
+        final PrivateKey key = keyFile.privateKey();
+        try {
+            if (!PrivateKeys.isPair(key, chain[0].getPublicKey())) {
+                throw keyFile.error("does not match the first certificate in " + certificateFile.path() + ": name the key that it was issued for");
+            }
+            authorities = new Authorities(trusted);
+            context = SSLContext.getInstance(PROTOCOL);
+            context.init(new KeyManager[] {new SingleKeyManager(chain, key)}, new TrustManager[] {authorities}, null);
+        } catch (final GeneralSecurityException | IOException ex) {
+            throw keyFile.error("cannot be used by this JDK (" + ex.getMessage() + "): use RSA, ECDSA with P-256 or P-384, or Ed25519");
+        }
+    }
+
+    /** @param host that the peer's certificate must be valid for; null if it needs no name. */
+    SSLEngine newEngine(final TlsEnd end, final String host) {
+        // Without a port the JDK caches no session, so every handshake exchanges the current certificates.
+        final SSLEngine engine = context.createSSLEngine(host, -1);
+        engine.setUseClientMode(end.isTlsClient());
+        final SSLParameters parameters = engine.getSSLParameters();
+        parameters.setProtocols(new String[] {PROTOCOL});
+        parameters.setApplicationProtocols(new String[] {end.protocol()});
+        parameters.setNeedClientAuth(true);
+        parameters.setEndpointIdentificationAlgorithm(host == null ? null : "HTTPS");
+        engine.setSSLParameters(parameters);
+        return engine;
+    }
+
+    /** Checks that a peer is still trusted. With the application's context only the dates can be checked. */
+    void checkPeer(final X509Certificate[] peerChain, final TlsEnd end, final long nowMs) throws CertificateRefusal {
+        Authorities.checkDates(peerChain, trusted(), nowMs);
+        if (authorities != null) {
+            authorities.check(peerChain, !end.isTlsClient());
+        }
+    }
+
+    /** @return why peers will refuse the own certificate; null if no reason is known. */
+    String ownProblem(final boolean isMember, final long nowMs) {
+        if (chain == null) {
+            return null;
+        }
+        try {
+            Authorities.checkDates(chain, List.of(), nowMs);
+            checkRole(chain[0], isMember);
+            return null;
+        } catch (final CertificateRefusal refusal) {
+            return refusal.explain(isMember ? "this member" : "this client");
+        }
+    }
+
+    static void checkRole(final X509Certificate certificate, final boolean isMember) throws CertificateRefusal {
+        if (!TlsRole.of(certificate).contains(isMember ? TlsRole.MEMBER : TlsRole.READ)) {
+            throw new CertificateRefusal(isMember ? TlsCause.NOT_MEMBER : TlsCause.NO_ROLE, certificate, "");
+        }
+    }
+
+    /** @return the own certificate and its intermediates; null with the application's context. */
+    X509Certificate[] chain() {
+        return chain;
+    }
+
+    /** @return Unix time in ms at which that chain or its CA expires. */
+    long expiryMs(final X509Certificate[] ofChain) {
+        return Authorities.expiryMs(ofChain, trusted());
+    }
+
+    private List<X509Certificate> trusted() {
+        return authorities == null ? List.of() : authorities.certificates();
+    }
+}

@@ -1,0 +1,65 @@
+package io.cairn.engine.net.tls;
+
+import org.agrona.BitUtil;
+import org.agrona.BufferUtil;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.ByteBuffer;
+import javax.net.ssl.SSLException;
+
+/**
+ * Splits a session's plaintext into messages, each of which follows its length as a little-endian int. A message is assembled off the heap and
+ * aligned, as log records need. Owner: the session's thread.
+ */
+final class MessageAssembler {
+    private static final int CAPACITY_MIN = 4 << 10;
+
+    private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
+    private final int lengthMax;
+    private int lengthBytes;
+    private int length;
+    private int filled;
+
+    MessageAssembler(final int lengthMax) {
+        this.lengthMax = lengthMax;
+    }
+
+    /** Consumes plaintext up to the end of the current message. */
+    void add(final ByteBuffer plaintext) throws SSLException {
+        for (; lengthBytes < Integer.BYTES; lengthBytes++) {
+            if (!plaintext.hasRemaining()) {
+                return;
+            }
+            length |= (plaintext.get() & 0xFF) << Byte.SIZE * lengthBytes;
+        }
+        if (length < 0 || length > lengthMax) {
+            throw new SSLException("a message of " + length + " bytes exceeds the limit of " + lengthMax);
+        }
+        if (length > buffer.capacity()) {
+            buffer.wrap(BufferUtil.allocateDirectAligned(Math.max(CAPACITY_MIN, BitUtil.findNextPositivePowerOfTwo(length)), Long.BYTES));
+        }
+        final int count = Math.min(length - filled, plaintext.remaining());
+        buffer.putBytes(filled, plaintext.array(), plaintext.position(), count);
+        plaintext.position(plaintext.position() + count);
+        filled += count;
+    }
+
+    boolean isComplete() {
+        return lengthBytes == Integer.BYTES && filled == length;
+    }
+
+    DirectBuffer buffer() {
+        return buffer;
+    }
+
+    int length() {
+        return length;
+    }
+
+    void clear() {
+        lengthBytes = 0;
+        length = 0;
+        filled = 0;
+    }
+}

@@ -1,0 +1,40 @@
+package io.cairn.engine.net.tls;
+
+/** Why a session ended. The ordinal is sent to the peer, because TLS alerts do not tell these causes apart: add new ones at the end. */
+public enum TlsCause {
+    /** Frames were lost, or the peer does not know the session. A new session will work. */
+    INTERRUPTED("was interrupted", "it is opened again"),
+    /** Too many handshakes are queued, or memory is short. */
+    OVERLOADED("was dropped for lack of capacity", "it is opened again"),
+    /** The handshake failed for another reason than a certificate, or a record was modified. */
+    PROTOCOL("failed", "check that both ends support TLS 1.3 and that nothing modifies datagrams"),
+    UNTRUSTED("is not signed by a trusted CA", "use a certificate of the cluster's CA, or add its CA to the other side's --cacert file"),
+    EXPIRED("has expired, or its CA has", "renew it"),
+    NOT_YET_VALID("is not valid yet", "check the clocks"),
+    WRONG_NAME("is not valid for the member's host name", "add the name or address to its subjectAltName"),
+    NOT_MEMBER("lacks the role member", "issue members' certificates with OU=member"),
+    NO_ROLE("grants no client role", "issue clients' certificates with OU=read, OU=write or OU=admin"),
+    KEY_USAGE("has the wrong key usage", "it needs digitalSignature and clientAuth, and on a member also serverAuth");
+
+    private final String problem;
+    private final String remedy;
+
+    TlsCause(final String problem, final String remedy) {
+        this.problem = problem;
+        this.remedy = remedy;
+    }
+
+    static TlsCause of(final int code) {
+        return code >= 0 && code < values().length ? values()[code] : PROTOCOL;
+    }
+
+    /** @return true if a certificate was refused, so that retrying helps only after it or the CAs have changed. */
+    public boolean isAboutCertificate() {
+        return compareTo(UNTRUSTED) >= 0;
+    }
+
+    /** @param detail put in brackets after the problem; may be empty. */
+    String explain(final String detail) {
+        return problem + (detail.isEmpty() ? "" : " (" + detail + ")") + ": " + remedy;
+    }
+}

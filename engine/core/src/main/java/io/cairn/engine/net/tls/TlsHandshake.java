@@ -1,0 +1,158 @@
+package io.cairn.engine.net.tls;
+
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Set;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+
+/**
+ * The handshake of one session, and afterwards the peer's identity. It runs in steps on the {@link TlsService}'s thread, one for each batch of bytes
+ * from the peer. From {@link #submit} until {@link #isRunning} is false again, that thread owns the {@link TlsRecords}; otherwise the session's does.
+ */
+final class TlsHandshake {
+    private final TlsEnd end;
+    private final TlsPeer peer;
+    private final TlsRecords records;
+    private final Runnable wakeOwner;
+    private volatile boolean isRunning;
+    private volatile boolean isAbandoned;
+    private volatile TlsFailure failure;
+    private volatile X509Certificate[] ownChain;
+
+    // Written during a step, and published by isRunning.
+    private X509Certificate[] peerChain;
+    private Set<TlsRole> roles;
+    private long expiryMs;
+
+    TlsHandshake(final TlsEnd end, final TlsPeer peer, final TlsRecords records, final Runnable wakeOwner) {
+        this.end = end;
+        this.peer = peer;
+        this.records = records;
+        this.wakeOwner = wakeOwner;
+    }
+
+    /** Owner: queues the next step. */
+    void submit(final TlsService service) {
+        isRunning = true;
+        if (!service.submit(this)) {
+            fail(TlsCause.OVERLOADED, "too many handshakes");
+        }
+    }
+
+    /** Service: processes the bytes that have arrived. @return true if this step has authenticated the peer. */
+    boolean step(final Credentials credentials, final long nowMs) {
+        try {
+            if (!isAbandoned) {
+                advance(credentials, nowMs);
+            }
+        } catch (final SSLException | CertificateRefusal | RuntimeException | LinkageError ex) {
+            refuse(ex);
+        } catch (final OutOfMemoryError ex) {
+            fail(TlsCause.OVERLOADED, "out of memory");
+        } finally {
+            isRunning = false;
+            wakeOwner.run();
+        }
+        return roles != null;
+    }
+
+    private void advance(final Credentials credentials, final long nowMs) throws SSLException, CertificateRefusal {
+        if (!records.isStarted()) {
+            ownChain = credentials.chain();
+            records.start(credentials.newEngine(end, peer.host()));
+        }
+        if (records.handshake()) {
+            final SSLSession session = records.session();
+            peerChain = x509(session.getPeerCertificates());
+            ownChain = x509(session.getLocalCertificates());
+            // The engine may have used CAs that a reload has removed since, or resumed a session that they once admitted.
+            credentials.checkPeer(peerChain, end, nowMs);
+            Credentials.checkRole(peerChain[0], end != TlsEnd.GATEWAY);
+            expiryMs = credentials.expiryMs(peerChain);
+            roles = TlsRole.of(peerChain[0]);
+        }
+    }
+
+    private static X509Certificate[] x509(final Certificate[] chain) {
+        return chain == null ? null : Arrays.copyOf(chain, chain.length, X509Certificate[].class);
+    }
+
+    /** Service: fails the session if the peer's certificate has expired or lost its CA. @return false once the session has ended. */
+    boolean recheck(final Credentials credentials, final boolean isReloaded, final long nowMs) {
+        try {
+            if (!isAbandoned && (isReloaded || nowMs > expiryMs)) {
+                credentials.checkPeer(peerChain, end, nowMs);
+                expiryMs = credentials.expiryMs(peerChain);
+            }
+        } catch (final CertificateRefusal | RuntimeException ex) {
+            refuse(ex);
+            wakeOwner.run();
+        }
+        return !isAbandoned && failure == null;
+    }
+
+    private void refuse(final Throwable error) {
+        final CertificateRefusal refusal = CertificateRefusal.of(error, null, peer.host());
+        if (refusal == null) {
+            fail(TlsCause.PROTOCOL, String.valueOf(error.getMessage()).replaceAll("\\p{C}", "?"));
+        } else {
+            fail(new TlsFailure(refusal.reason(), false, refusal.explain(peer.name())));
+        }
+    }
+
+    /** Any thread: ends the session for a cause that is not about a certificate. */
+    void fail(final TlsCause cause, final String detail) {
+        fail(new TlsFailure(cause, false, "the TLS session with " + peer.name() + " " + cause.explain(detail)));
+    }
+
+    /** Owner: the peer has ended the session. */
+    void onClosedByPeer(final TlsCause cause) {
+        final X509Certificate[] chain = ownChain;
+        final String subject = chain == null ? "" : " " + CertificateRefusal.quoted(chain[0].getSubjectX500Principal());
+        fail(new TlsFailure(cause, true, !cause.isAboutCertificate() ? "the TLS session with " + peer.name() + " " + cause.explain("at its end") :
+            peer.name() + " refused the certificate" + subject + " of this " + (end == TlsEnd.CLIENT ? "client" : "member") + ", which " +
+            cause.explain("")));
+    }
+
+    private void fail(final TlsFailure first) {
+        if (failure == null) {
+            failure = first;
+        }
+    }
+
+    /** Owner: the session is closed. */
+    void abandon() {
+        isAbandoned = true;
+    }
+
+    boolean isRunning() {
+        return isRunning;
+    }
+
+    /** @return true once the peer is authenticated. The owner may ask only while no step is running. */
+    boolean isFinished() {
+        return roles != null;
+    }
+
+    TlsFailure failure() {
+        return failure;
+    }
+
+    TlsEnd end() {
+        return end;
+    }
+
+    X509Certificate[] ownChain() {
+        return ownChain;
+    }
+
+    Set<TlsRole> roles() {
+        return roles;
+    }
+
+    String peerSubject() {
+        return CertificateRefusal.quoted(peerChain[0].getSubjectX500Principal());
+    }
+}

@@ -1,0 +1,186 @@
+package io.cairn.engine.net.tls;
+
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.ByteBuffer;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+
+/**
+ * An {@link SSLEngine} with its buffers: ciphertext that waits to be decrypted, and ciphertext that waits to be sent. The buffers are on the heap,
+ * because the JDK copies direct ones into new arrays. One thread at a time.
+ */
+final class TlsRecords {
+    /** The most plaintext in one record (RFC 8446, 5.1). */
+    static final int PLAINTEXT_MAX = 1 << 14;
+
+    private static final int RECORD_HEADER_LENGTH = 5;
+    private static final int RECORD_LENGTH_OFFSET = 3;
+    /** Holds the longest record. */
+    private static final int BUFFER_LENGTH = PLAINTEXT_MAX + 1_024;
+    /** A longer output buffer is dropped once it is empty. */
+    private static final int KEPT_LENGTH_MAX = 256 << 10;
+    /** Bounds the CPU time and memory that a peer can take by asking for new keys. */
+    private static final int UNSENT_KEY_UPDATES_MAX = 64;
+    private static final int HANDSHAKE_CALLS_MAX = 1_000;
+
+    private final ByteBuffer empty = ByteBuffer.allocate(0);
+    private final ByteBuffer plaintext = ByteBuffer.allocate(BUFFER_LENGTH).flip();
+    private final UnsafeBuffer outputView = new UnsafeBuffer(0, 0);
+    private final Runnable onKeyUpdate;
+    private SSLEngine engine;
+    /** Unread from position to limit. */
+    private ByteBuffer input = ByteBuffer.allocate(BUFFER_LENGTH).flip();
+    /** Unsent from {@link #sentOffset} to position. */
+    private ByteBuffer output;
+    private int sentOffset;
+    private int unsentKeyUpdates;
+
+    TlsRecords(final Runnable onKeyUpdate) {
+        this.onKeyUpdate = onKeyUpdate;
+        replaceOutput(ByteBuffer.allocate(BUFFER_LENGTH));
+    }
+
+    boolean isStarted() {
+        return engine != null;
+    }
+
+    void start(final SSLEngine newEngine) throws SSLException {
+        engine = newEngine;
+        engine.beginHandshake();
+    }
+
+    SSLSession session() {
+        return engine.getSession();
+    }
+
+    /** Runs the handshake until it needs more input. @return true if it is complete. */
+    boolean handshake() throws SSLException {
+        for (int i = 0; i < HANDSHAKE_CALLS_MAX; i++) {
+            switch (engine.getHandshakeStatus()) {
+                case NEED_TASK -> runTasks();
+                case NEED_WRAP -> wrap(empty);
+                case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
+                    if (!hasRecord()) {
+                        return false;
+                    }
+                    unwrap();
+                }
+                default -> {
+                    return true;
+                }
+            }
+        }
+        throw new SSLException("the handshake makes no progress");
+    }
+
+    private void runTasks() {
+        for (Runnable task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
+            task.run();
+        }
+    }
+
+    /** Adds ciphertext from the peer. */
+    void append(final DirectBuffer buffer, final int offset, final int length) {
+        if (input.capacity() - input.remaining() < length) {
+            input = ByteBuffer.allocate(2 * (input.remaining() + length)).put(input).flip();
+        } else if (input.capacity() - input.limit() < length || !input.hasRemaining()) {
+            input.compact().flip();
+        }
+        buffer.getBytes(offset, input.array(), input.limit(), length);
+        input.limit(input.limit() + length);
+    }
+
+    /** @return decrypted bytes for the caller to consume; none remain if no complete record has arrived. */
+    ByteBuffer decrypt() throws SSLException {
+        while (!plaintext.hasRemaining() && hasRecord()) {
+            for (HandshakeStatus status = unwrap(); status == HandshakeStatus.NEED_WRAP || status == HandshakeStatus.NEED_TASK;) {
+                countKeyUpdate();
+                runTasks();
+                status = wrap(empty).getHandshakeStatus();
+            }
+        }
+        return plaintext;
+    }
+
+    /** After the handshake, the only record that the engine writes by itself is a KeyUpdate. */
+    private void countKeyUpdate() throws SSLException {
+        if (++unsentKeyUpdates > UNSENT_KEY_UPDATES_MAX) {
+            throw new SSLException("too many key updates");
+        }
+        onKeyUpdate.run();
+    }
+
+    /** A length that no record can have counts as complete, so that the engine refuses it. */
+    private boolean hasRecord() {
+        if (input.remaining() < RECORD_HEADER_LENGTH) {
+            return false;
+        }
+        final int length = RECORD_HEADER_LENGTH + (input.getShort(input.position() + RECORD_LENGTH_OFFSET) & 0xFFFF);
+        return input.remaining() >= length || length > BUFFER_LENGTH;
+    }
+
+    private HandshakeStatus unwrap() throws SSLException {
+        try {
+            return requireOk(engine.unwrap(input, plaintext.clear())).getHandshakeStatus();
+        } finally {
+            plaintext.flip();
+        }
+    }
+
+    /** Encrypts all remaining bytes into the output. */
+    void encrypt(final ByteBuffer source) throws SSLException {
+        while (source.hasRemaining()) {
+            if (wrap(source).bytesConsumed() == 0) {
+                countKeyUpdate();
+            }
+        }
+    }
+
+    private SSLEngineResult wrap(final ByteBuffer source) throws SSLException {
+        if (output.remaining() < BUFFER_LENGTH) {
+            final int unsent = unsentLength();
+            output.flip().position(sentOffset);
+            final boolean fits = output.capacity() - unsent >= BUFFER_LENGTH;
+            replaceOutput(fits ? output.compact() : ByteBuffer.allocate(2 * unsent + BUFFER_LENGTH).put(output));
+        }
+        return requireOk(engine.wrap(source, output));
+    }
+
+    private static SSLEngineResult requireOk(final SSLEngineResult result) throws SSLException {
+        if (result.getStatus() != SSLEngineResult.Status.OK) {
+            throw new SSLException("the TLS engine reports " + result.getStatus());
+        }
+        return result;
+    }
+
+    private void replaceOutput(final ByteBuffer buffer) {
+        output = buffer;
+        outputView.wrap(buffer.array());
+        sentOffset = 0;
+    }
+
+    DirectBuffer output() {
+        return outputView;
+    }
+
+    int unsentOffset() {
+        return sentOffset;
+    }
+
+    int unsentLength() {
+        return output.position() - sentOffset;
+    }
+
+    void onSent(final int length) {
+        sentOffset += length;
+        if (unsentLength() == 0) {
+            unsentKeyUpdates = 0;
+            replaceOutput(output.capacity() > KEPT_LENGTH_MAX ? ByteBuffer.allocate(BUFFER_LENGTH) : output.clear());
+        }
+    }
+}

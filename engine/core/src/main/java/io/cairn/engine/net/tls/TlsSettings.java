@@ -1,0 +1,34 @@
+package io.cairn.engine.net.tls;
+
+import java.nio.file.Path;
+import java.util.Objects;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Where a member or client gets its certificates: from three PEM files, or from the application's context.
+ *
+ * @param caFile          the trusted CAs; null with a context.
+ * @param certificateFile the certificate, followed by any intermediate CAs; null with a context.
+ * @param keyFile         the private key; null with a context.
+ * @param context         null with files.
+ */
+public record TlsSettings(Path caFile, Path certificateFile, Path keyFile, SSLContext context) {
+    /** Settings with PEM files, which are reloaded when they change. */
+    public static TlsSettings ofFiles(final Path caFile, final Path certificateFile, final Path keyFile) {
+        return new TlsSettings(
+            Objects.requireNonNull(caFile, "caFile"),
+            Objects.requireNonNull(certificateFile, "certificateFile"),
+            Objects.requireNonNull(keyFile, "keyFile"),
+            null);
+    }
+
+    /** Settings with a context whose key and trust managers belong to the application. */
+    public static TlsSettings of(final SSLContext context) {
+        return new TlsSettings(null, null, null, Objects.requireNonNull(context, "context"));
+    }
+
+    /** Reads the files once, and throws an {@code EngineException} that names the cause if they cannot be used. */
+    public void check() {
+        new CredentialSource(this).current();
+    }
+}

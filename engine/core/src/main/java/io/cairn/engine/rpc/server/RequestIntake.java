@@ -1,0 +1,141 @@
+package io.cairn.engine.rpc.server;
+
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.RequestSource;
+import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.rpc.protocol.RequestEntry;
+import io.cairn.wal.layout.Crc32c;
+import org.agrona.DirectBuffer;
+
+import java.util.function.BiConsumer;
+
+/**
+ * Checks the requests in a client's message, and hands them to the Sequencer or refuses them with a status. Owner: the Sequencer's thread.
+ */
+final class RequestIntake {
+    private final GatewaySettings settings;
+    private final BiConsumer<ClientConnection, String> onViolation;
+    private RequestSource.Sink sink;
+    private boolean isStopping;
+    private long nowNs;
+    private RuntimeException sinkFailure;
+
+    /** @param onViolation closes the connection of a client that has broken the protocol. */
+    RequestIntake(final GatewaySettings settings, final BiConsumer<ClientConnection, String> onViolation) {
+        this.settings = settings;
+        this.onViolation = onViolation;
+    }
+
+    /** Called before the clients are polled. */
+    void beginCycle(final RequestSource.Sink to, final boolean stopping, final long timeNs) {
+        sink = to;
+        isStopping = stopping;
+        nowNs = timeNs;
+    }
+
+    /** @return what the Sequencer threw while it took a request, which must stop the node; otherwise null. */
+    RuntimeException sinkFailure() {
+        return sinkFailure;
+    }
+
+    /**
+     * @param position identifies the message.
+     * @return false if the message must be offered again. It then continues with the first request that was not taken.
+     */
+    boolean onRequests(final ClientConnection client, final DirectBuffer body, final long position) {
+        int at = client.resumeAt(position);
+        while (at < body.capacity() && client.isServed()) {
+            if (!RequestEntry.isWhole(body, at)) {
+                onViolation.accept(client, "a request is longer than its message");
+                break;
+            }
+            if (!take(client, body, at)) {
+                client.resumeFrom(position, at);
+                return false;
+            }
+            at += RequestEntry.alignedLength(RequestEntry.length(body, at));
+        }
+        return true;
+    }
+
+    /** @return false if the request must be offered again. */
+    private boolean take(final ClientConnection client, final DirectBuffer body, final int at) {
+        final int type = RequestEntry.type(body, at);
+        final int flags = RequestEntry.flags(body, at);
+        final int length = RequestEntry.length(body, at);
+        final int crc = RequestEntry.payloadCrc(body, at);
+        final int payload = at + RequestEntry.HEADER_LENGTH;
+        if (type < IngressDescriptor.COMMAND || type > IngressDescriptor.KEEP_ALIVE_SESSION ||
+            flags != 0 && flags != flagAllowedFor(type)) {
+            onViolation.accept(client, "a request is of no known kind");
+            return true;
+        }
+        if (client.isReader() && type != IngressDescriptor.QUERY) {
+            onViolation.accept(client, "a connection that was opened for reads sent something else");
+            return true;
+        }
+        if (client.inFlight() >= settings.inFlightMax()) {
+            onViolation.accept(client, "more than " + settings.inFlightMax() + " requests were in flight");
+            return true;
+        }
+        if (Crc32c.compute(body, payload, length) != crc) {
+            onViolation.accept(client, "a request does not match its checksum");
+            return true;
+        }
+        final long correlationId = RequestEntry.correlationId(body, at);
+        final int refusal = client.permits(Operation.ofRequest(type)) ? refusalOf(client, length) : ReplyStatus.PERMISSION_DENIED;
+        if (refusal != 0) {
+            client.onTaken();
+            sink.refuse(client.clientId(), correlationId, refusal);
+            return true;
+        }
+        final int takenFlags = client.isLocal() ? IngressDescriptor.FLAG_LOCAL : flags;
+        // A new cluster logs its feature level right after its first commit. Session ids and sync entries depend on that entry.
+        final boolean needsCommit = type == IngressDescriptor.QUERY && !client.isReader() ||
+            (type == IngressDescriptor.OPEN_SESSION || type == IngressDescriptor.KEEP_ALIVE_SESSION) &&
+            sink.configuration().featureLevel() == FeatureLevel.BASE;
+        if (needsCommit && !sink.servesReads() ||
+            !offer(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
+            return false;
+        }
+        client.onTaken();
+        return true;
+    }
+
+    private static int flagAllowedFor(final int type) {
+        return switch (type) {
+            case IngressDescriptor.COMMAND -> IngressDescriptor.FLAG_SESSION;
+            case IngressDescriptor.QUERY -> IngressDescriptor.FLAG_UNORDERED;
+            default -> 0;
+        };
+    }
+
+    private boolean offer(
+        final int type,
+        final int clientId,
+        final long correlationId,
+        final int flags,
+        final int crc,
+        final DirectBuffer body,
+        final int offset,
+        final int length) {
+        try {
+            return sink.take(type, clientId, correlationId, flags, crc, body, offset, length);
+        } catch (final RuntimeException ex) {
+            sinkFailure = ex;
+            throw ex;
+        }
+    }
+
+    private int refusalOf(final ClientConnection client, final int length) {
+        if (client.isRedirecting() || !client.isReader() && !sink.acceptsCommands()) {
+            client.redirect(nowNs);
+            return ReplyStatus.NOT_LEADER;
+        }
+        if (isStopping) {
+            return ReplyStatus.CLOSED;
+        }
+        return length > settings.requestBytesMax() ? ReplyStatus.TOO_LARGE : 0;
+    }
+}
