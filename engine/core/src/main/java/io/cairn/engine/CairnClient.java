@@ -189,7 +189,8 @@ public final class CairnClient implements AutoCloseable {
         final long deadlineNs = System.nanoTime() + timeoutNs;
         String explanation = "";
         do {
-            final CompletableFuture<ClusterSurvey.Result> survey = agent.surveyEndpoints(Math.min(timeoutNs, PROBE_NS));
+            final CompletableFuture<ClusterSurvey.Result> survey =
+                agent.surveyEndpoints(Math.max(Math.min(timeoutNs, PROBE_NS), deadlineNs - System.nanoTime()));
             await(survey);
             final ClusterSurvey.Result result = survey.join();
             if (result.conflict() != null) {
@@ -216,19 +217,21 @@ public final class CairnClient implements AutoCloseable {
         final long startNs = System.nanoTime();
         while (System.nanoTime() - startNs < ROUND_PAUSE_NS) {
             if (doWork() == 0) {
-                LockSupport.parkNanos(WAIT_NS);
+                LockSupport.parkNanos(isInvoker ? WAIT_NS : PAUSE_NS);
             }
         }
     }
 
     private void await(final CompletableFuture<?> future) {
+        final Thread waiter = Thread.currentThread();
+        future.whenComplete((result, failure) -> LockSupport.unpark(waiter));
         while (!future.isDone()) {
             requireOpen();
             if (doWork() == 0) {
                 if (Thread.currentThread().isInterrupted()) {
                     throw new EngineException("the thread was interrupted while it waited for a member");
                 }
-                LockSupport.parkNanos(WAIT_NS);
+                LockSupport.parkNanos(isInvoker ? WAIT_NS : PAUSE_NS);
             }
         }
     }

@@ -8,6 +8,7 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Role;
 import io.cairn.engine.rpc.client.ClusterConflict;
+import io.cairn.engine.rpc.protocol.CloseReason;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -232,6 +233,9 @@ final class ClusterConsole implements AutoCloseable {
             return digests;
         }
         final Object marked = ask(Set.of(leader.endpoint()), AdminRequest.of(AdminRequest.MARK), lookNs).get(leader.endpoint());
+        if (atMostNs == Long.MAX_VALUE) {
+            requirePermitted(marked);
+        }
         if (marked instanceof AdminReply refusal && refusal.code() == AdminReply.REFUSED) {
             digests.put(leader.id(), refusal);
         }
@@ -265,6 +269,7 @@ final class ClusterConsole implements AutoCloseable {
                     }
                     reason = reply.text();
                 } else {
+                    requirePermitted(answer);
                     reason = String.valueOf(answer);
                 }
             } else {
@@ -274,6 +279,13 @@ final class ClusterConsole implements AutoCloseable {
             pause();
         } while (!isOver());
         throw new CliFailure("no leader completed the request in time: " + reason);
+    }
+
+    /** No other member or later attempt would answer differently. */
+    private static void requirePermitted(final Object answer) {
+        if (answer instanceof String text && text.startsWith(CloseReason.PERMISSION_DENIED_TEXT)) {
+            throw new CliFailure(text);
+        }
     }
 
     private static String describe(final Found member) {

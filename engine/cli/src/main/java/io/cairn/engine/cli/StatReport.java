@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Renders the counters of a node, for a person with rates since the rendering before, or as JSON. One thread.
@@ -101,6 +102,9 @@ final class StatReport {
         }
         if (sample.counter() == EngineCounter.CLUSTER_INFO) {
             return Long.toHexString(sample.value());
+        }
+        if (sample.counter() == EngineCounter.TLS_EXPIRY) {
+            return String.format(Locale.ROOT, "%,.1f days", (double)sample.value() / TimeUnit.DAYS.toNanos(1));
         }
         return switch (sample.counter().unit()) {
             case NONE -> String.format(Locale.ROOT, "%,d", sample.value());

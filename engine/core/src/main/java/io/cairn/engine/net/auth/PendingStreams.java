@@ -63,6 +63,11 @@ final class PendingStreams implements PortGate.Admission {
         return false;
     }
 
+    @Override
+    public boolean mayAdmitLater(final AdmittedStream stream) {
+        return stream.termLength() <= termLengthMax;
+    }
+
     private static long bytes(final AdmittedStream stream) {
         return (long)LogBufferDescriptor.PARTITION_COUNT * stream.termLength();
     }

@@ -21,6 +21,8 @@ public final class PortGate {
         /** The driver gets it. */
         TAKE,
         DROP,
+        /** Dropped for lack of a slot, and the sender is told to keep waiting. */
+        BUSY,
         /** Dropped, and the sender is asked: for a pass with the {@link #ticket} of now, or, of data, for the setup of its stream. */
         ASK
     }
@@ -28,6 +30,11 @@ public final class PortGate {
     /** Decides on streams that come without a pass. */
     interface Admission {
         boolean admits(AdmittedStream stream, long nowNs);
+
+        /** @return true if the stream was refused only because all slots are taken. */
+        default boolean mayAdmitLater(final AdmittedStream stream) {
+            return false;
+        }
     }
 
     private static final long SWEEP_NS = TimeUnit.SECONDS.toNanos(1);
@@ -66,7 +73,8 @@ public final class PortGate {
         if (hasPass) {
             stream.prove();
         } else if (!admission.admits(stream, nowNs)) {
-            return refuse();
+            refuse();
+            return admission.mayAdmitLater(stream) ? Verdict.BUSY : Verdict.DROP;
         }
         bySession.put(setup.sessionId(), stream);
         return Verdict.TAKE;

@@ -202,10 +202,8 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     @Override
-    public void abandon(final int sessionId) {
-        if (sockets != null) {
-            sockets.abandon(sessionId);
-        }
+    public PendingSetups pendingSetups() {
+        return sockets == null ? null : sockets.pendingSetups();
     }
 
     @Override

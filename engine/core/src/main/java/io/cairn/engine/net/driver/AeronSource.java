@@ -50,8 +50,9 @@ public interface AeronSource {
         return null;
     }
 
-    /** Before a UDP publication that is not connected is closed: an embedded driver stops asking the peer for its stream. */
-    default void abandon(final int sessionId) {
+    /** @return null unless the current driver is embedded. */
+    default PendingSetups pendingSetups() {
+        return null;
     }
 
     /** Any thread: ends the owner's sleep on the sockets. An owner that does not sleep there polls. */

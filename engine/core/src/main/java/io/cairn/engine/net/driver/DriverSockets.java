@@ -10,8 +10,6 @@ import io.cairn.wal.io.Fallbacks;
 import org.agrona.concurrent.status.AtomicCounter;
 
 import java.io.File;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Makes the sockets of one embedded media driver: {@link ReceivingSocket} and {@link SendingSocket} in place of Aeron's own.
@@ -30,7 +28,7 @@ final class DriverSockets {
     /** Null where sockets cannot be shared. */
     private final ControlFrameQueue controlFrames;
     private final ReceivingSocket[] shared = new ReceivingSocket[SharedSockets.COUNT];
-    private final Set<Integer> abandoned = ConcurrentHashMap.newKeySet();
+    private final PendingSetups pending = new PendingSetups();
     /** Set before a member opens a port; 0 on a client. */
     private volatile int basePort;
     private volatile int mtuLength;
@@ -65,8 +63,8 @@ final class DriverSockets {
     }
 
     /** Any thread. */
-    void abandon(final int sessionId) {
-        abandoned.add(sessionId);
+    PendingSetups pendingSetups() {
+        return pending;
     }
 
     /** Any thread. */
@@ -93,6 +91,6 @@ final class DriverSockets {
 
     private SendingSocket newSendingSocket(final UdpChannel channel, final AtomicCounter status, final MediaDriver.Context context) {
         final int number = SharedSockets.numberOfPublication(channel);
-        return new SendingSocket(channel, status, context, token, number == SharedSockets.NONE ? null : shared[number], faults, abandoned);
+        return new SendingSocket(channel, status, context, token, number == SharedSockets.NONE ? null : shared[number], faults, pending);
     }
 }

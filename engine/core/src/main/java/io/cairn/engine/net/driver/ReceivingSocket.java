@@ -105,6 +105,8 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
             super.onSetupMessage(setup, buffer, length, sender, transportIndex);
         } else if (verdict == Verdict.ASK) {
             sendTo(TicketDescriptor.encode(ticket, gate.ticket(sender, clock.nanoTime())), sender);
+        } else if (verdict == Verdict.BUSY) {
+            sendTo(TicketDescriptor.encode(ticket, TicketDescriptor.BUSY), sender);
         }
     }
 

@@ -15,7 +15,6 @@ import org.agrona.concurrent.status.AtomicCounter;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.util.Set;
 
 /**
  * The way from an embedded media driver to one destination, through a socket of its own or a {@linkplain SharedSockets shared} one. It shows an
@@ -37,8 +36,7 @@ final class SendingSocket extends SendChannelEndpoint {
     private final ByteBuffer datagram = ByteBuffer.allocate(SETUP_LENGTH + AdmissionToken.LENGTH);
     private final UnsafeBuffer view = new UnsafeBuffer(datagram);
     private final byte[][] setups = new byte[REMEMBERED][SETUP_LENGTH];
-    /** The sessions whose setup is no longer sent. Added to by the client's thread. */
-    private final Set<Integer> abandoned;
+    private final PendingSetups pending;
     private final SetupFlyweight setupView = new SetupFlyweight();
     private final long[] sentNs = new long[REMEMBERED];
     private long setupCount;
@@ -52,9 +50,9 @@ final class SendingSocket extends SendChannelEndpoint {
         final AdmissionToken pass,
         final ReceivingSocket shared,
         final PathFaults faults,
-        final Set<Integer> abandoned) {
+        final PendingSetups pending) {
         super(channel, status, context);
-        this.abandoned = abandoned;
+        this.pending = pending;
         this.pass = pass;
         this.shared = shared;
         this.faults = faults;
@@ -83,7 +81,7 @@ final class SendingSocket extends SendChannelEndpoint {
     @Override
     public void unregisterForSend(final NetworkPublication publication) {
         super.unregisterForSend(publication);
-        abandoned.remove(publication.sessionId());
+        pending.onRemoved(publication.sessionId(), peer);
     }
 
     @Override
@@ -103,13 +101,9 @@ final class SendingSocket extends SendChannelEndpoint {
         return Math.min(SETUP_LENGTH, sendWithPass(setups[slot]));
     }
 
-    /**
-     * A closed publication that never connected repeats its setup for some seconds. If a member admitted it, it would take one of the few slots for
-     * unauthenticated streams from a client that is still trying.
-     */
     private boolean isAbandoned(final ByteBuffer setup) {
         setupView.wrap(setup, setup.position(), SETUP_LENGTH);
-        return !abandoned.isEmpty() && abandoned.contains(setupView.sessionId());
+        return pending.isAbandoned(setupView.sessionId());
     }
 
     private int sendWithPass(final byte[] setup) {
@@ -154,6 +148,8 @@ final class SendingSocket extends SendChannelEndpoint {
     public void receiveHook(final UnsafeBuffer buffer, final int length, final InetSocketAddress address) {
         if (ProbeDescriptor.kind(buffer, length) == ProbeDescriptor.REPLY) {
             onProbeReply(ProbeDescriptor.probeLength(buffer));
+        } else if (TicketDescriptor.isTicket(buffer, length) && TicketDescriptor.ticket(buffer) == TicketDescriptor.BUSY) {
+            pending.onBusy(peer);
         } else if (TicketDescriptor.isTicket(buffer, length) && TicketDescriptor.ticket(buffer) != ticket) {
             ticket = TicketDescriptor.ticket(buffer);
             for (int slot = 0; slot < Math.min(setupCount, REMEMBERED); slot++) {

@@ -18,6 +18,8 @@ import java.nio.ByteOrder;
  */
 final class TicketDescriptor {
     static final int LENGTH = 16;
+    /** In place of a ticket: the port has no slot for an unauthenticated stream now. */
+    static final long BUSY = 0;
 
     private static final int TICKET_OFFSET = 8;
     private static final long HEADER = LENGTH | (long)HeaderFlyweight.HDR_TYPE_EXT << 48;

@@ -206,6 +206,11 @@ public final class TlsSession {
         return isOpen && failure() == null;
     }
 
+    /** @return true while the service works on the handshake, or has yet to be asked to. */
+    public boolean isComputing() {
+        return failure() == null && (needsStep && !isOpen || handshake.isRunning());
+    }
+
     /** @return true if the sink has taken all ciphertext. Only for a session that was opened. */
     public boolean isFlushed() {
         return records.unsentLength() == 0;

@@ -10,6 +10,7 @@ import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.driver.Datagrams;
 import io.cairn.engine.net.driver.PathFaults;
+import io.cairn.engine.net.driver.PendingSetups;
 import io.cairn.engine.net.driver.SharedSockets;
 import io.cairn.engine.net.driver.TransportChannels;
 
@@ -25,7 +26,8 @@ import java.net.InetSocketAddress;
 final class ConnectionStreams {
     private static final int STREAM_FIRST = 1 << 30;
 
-    private final AeronSource network;
+    /** Null with an external driver. */
+    private final PendingSetups pending;
     private final Aeron aeron;
     private final PathFaults pathFaults;
     private final boolean sharesSocket;
@@ -39,7 +41,7 @@ final class ConnectionStreams {
     private ExclusivePublication publication;
 
     ConnectionStreams(final AeronSource network, final RemoteSettings settings, final long connectionId) {
-        this.network = network;
+        pending = network.pendingSetups();
         aeron = network.current();
         pathFaults = network.pathFaults();
         sharesSocket = network.sharesSockets() && !settings.isSharedMemory();
@@ -105,6 +107,11 @@ final class ConnectionStreams {
         return publication;
     }
 
+    /** @return true if the member is running, but has no slot for this stream yet. */
+    boolean isMemberBusy() {
+        return pending != null && member != null && pending.isBusy(member);
+    }
+
     boolean sharesSocket() {
         return sharesSocket;
     }
@@ -136,8 +143,8 @@ final class ConnectionStreams {
             return;
         }
         if (publication != null) {
-            if (member != null && !publication.isConnected()) {
-                network.abandon(publication.sessionId());
+            if (pending != null && member != null && !publication.isConnected()) {
+                pending.abandon(publication.sessionId());
             }
             publication.close();
         } else if (publicationId != Aeron.NULL_VALUE) {

@@ -63,6 +63,7 @@ final class MemberConnection {
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(2);
     /** Both media drivers allocate the term buffers before they answer: about a second is allowed for every 16 MiB of a term. */
     private static final long ALLOCATION_NS_PER_BYTE = 60;
+    private static final long BUSY_MEMBER_NS = TimeUnit.SECONDS.toNanos(10);
     /** A member runs one TLS handshake at a time, and its first ones slowly. */
     private static final long TLS_HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -91,8 +92,9 @@ final class MemberConnection {
     private List<byte[]> macKeys = List.of();
     /** Null unless both ends have agreed on MACs. */
     private AuthenticatedCodec authenticated;
-    /** Null without TLS, and until the greeting has been sent. */
+    /** Null without TLS. */
     private TlsSession tls;
+    private boolean isTlsBegun;
     private byte[] hello = {};
     private byte[] challenge = {};
     private long clusterId;
@@ -163,11 +165,30 @@ final class MemberConnection {
             return;
         }
         explanation = silence();
+        if (settings.tls() != null && !hasClientHello()) {
+            return;
+        }
         try {
             streams.request(place);
         } catch (final AeronException | IOException | IllegalArgumentException ex) {
             fail("member " + target + " cannot be reached: " + ex.getMessage());
         }
+    }
+
+    /** The first handshake of a JVM is slow, so its first step is taken before a stream occupies one of the member's slots. */
+    private boolean hasClientHello() {
+        if (tls == null) {
+            tls = new TlsSession(
+                settings.tls(),
+                TlsEnd.CLIENT,
+                TlsPeer.member(target, settings.isSharedMemory() ? null : target),
+                new TlsFrame(TlsEnd.CLIENT, 0, 0, 0, connectionId),
+                TlsSession.MESSAGE_BYTES_MAX,
+                wake);
+        }
+        tls.poll(decryptedHandler);
+        stateNs = nowNs - startNs < BUSY_MEMBER_NS ? nowNs : stateNs;
+        return !tls.isComputing();
     }
 
     /** @return amount of work done. */
@@ -181,7 +202,7 @@ final class MemberConnection {
                 work += fragments;
             }
         }
-        if (tls != null && state != State.CLOSED) {
+        if (isTlsBegun && state != State.CLOSED) {
             work += runTls();
         }
         switch (state) {
@@ -233,6 +254,10 @@ final class MemberConnection {
             return 1;
         }
         if (!streams.isConnected()) {
+            if (nowNs - stateNs > FINDING_NS / 2 && nowNs - startNs < BUSY_MEMBER_NS && streams.isMemberBusy()) {
+                explanation = "member " + target + " is busy with unauthenticated connections: try again, or see its datagrams-refused counter";
+                stateNs = nowNs;
+            }
             return 0;
         }
         if (usesSecret()) {
@@ -249,7 +274,7 @@ final class MemberConnection {
     }
 
     private int greet() {
-        final boolean beginsTls = settings.tls() != null && tls == null;
+        final boolean beginsTls = tls != null && !isTlsBegun;
         out.reset(ClientMessage.CONNECT, connectionId);
         out.clusterId = beginsTls ? 0 : settings.clusterId();
         out.responseStream = streams.responseStream();
@@ -258,15 +283,7 @@ final class MemberConnection {
         if (!offer(new UnsafeBuffer(hello), 0, hello.length)) {
             return 0;
         }
-        if (beginsTls) {
-            tls = new TlsSession(
-                settings.tls(),
-                TlsEnd.CLIENT,
-                TlsPeer.member(target, settings.isSharedMemory() ? null : target),
-                new TlsFrame(TlsEnd.CLIENT, 0, 0, 0, connectionId),
-                TlsSession.MESSAGE_BYTES_MAX,
-                wake);
-        }
+        isTlsBegun |= beginsTls;
         enter(beginsTls ? State.SECURING : State.GREETED);
         return 1;
     }
@@ -325,7 +342,7 @@ final class MemberConnection {
 
     /** Clear text can only end the attempt. A member sends it if it has no TLS, or no room for a handshake. */
     private void onTlsFrame(final DirectBuffer buffer, final int offset, final int length) {
-        if (tls != null && TlsFrame.isFrame(buffer, offset, length)) {
+        if (isTlsBegun && TlsFrame.isFrame(buffer, offset, length)) {
             tls.receive(buffer, offset, length);
             tls.poll(decryptedHandler);
         } else if (state != State.OPEN && codec.decode(buffer, offset, length, in) && in.connectionId == connectionId) {
@@ -505,7 +522,7 @@ final class MemberConnection {
 
     /** @return true while the member is there and TLS is being set up. Closing the connection now would hold one of its slots for a while. */
     boolean isSecuring() {
-        return tls != null && state != State.OPEN && state != State.CLOSED;
+        return isTlsBegun && state != State.OPEN && state != State.CLOSED;
     }
 
     boolean isClosed() {

@@ -22,6 +22,8 @@ public final class CloseReason {
     public static final int WRONG_CLUSTER = 7;
     /** The client's certificate lacks the role for its last administrative request. */
     public static final int PERMISSION_DENIED = 8;
+    /** How the explanation of {@link #PERMISSION_DENIED} begins. */
+    public static final String PERMISSION_DENIED_TEXT = "permission denied: ";
 
     private CloseReason() {
     }

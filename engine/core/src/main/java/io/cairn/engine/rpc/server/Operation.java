@@ -8,6 +8,7 @@ import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.rpc.protocol.AdminCodec;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
+import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import org.agrona.DirectBuffer;
 
@@ -62,6 +63,6 @@ enum Operation {
 
     /** @return one line for the client and the log. */
     String denial(final String subject) {
-        return "permission denied: the certificate " + subject + " lacks the role for " + word + "; use one with OU=" + role.word();
+        return CloseReason.PERMISSION_DENIED_TEXT + "the certificate " + subject + " lacks the role for " + word + "; use one with OU=" + role.word();
     }
 }

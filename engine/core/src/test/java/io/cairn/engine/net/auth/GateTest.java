@@ -127,7 +127,7 @@ final class GateTest {
         admittedOfAHundred(ONE, TERM);
         nowNs += PendingStreams.PROOF_NS + 1;
         assertEquals(TAKE, send(ONE, 0, 64, 64));
-        assertEquals(DROP, ask(clients, ONE, TERM));
+        assertEquals(PortGate.Verdict.BUSY, ask(clients, ONE, TERM));
         nowNs += AdmittedStream.GONE_NS;
         assertEquals(DROP, send(ONE, 64, 64, 64));
         assertEquals(PendingStreams.PLACES / 2 - 1, admittedOfAHundred(ONE, TERM), "the driver may still have the one that spoke");
