@@ -37,10 +37,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench");
-    private static final String LAST_RELEASE = "api-ac0424c9.txt";
-    /** Added since the last release. */
-    private static final Set<String> NEW_PACKAGES = Set.of("io.cairn.engine.micrometer");
-    private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|");
+    private static final String LAST_RELEASE = "api-bd4a19c5.txt";
+    private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
     private static final String PROTECTED = "protected ";
@@ -149,7 +147,7 @@ final class ApiTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {LAST_RELEASE, "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt", "older-api.txt"})
+    @ValueSource(strings = {LAST_RELEASE, "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt", "older-api.txt"})
     void shouldKeepWhatAReleaseShowed(final String file) throws IOException, ReflectiveOperationException {
         final List<String> gone = new ArrayList<>();
         for (final Map.Entry<String, Set<String>> type : released(file).entrySet()) {
@@ -159,7 +157,7 @@ final class ApiTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {LAST_RELEASE, "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt"})
+    @ValueSource(strings = {LAST_RELEASE, "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt"})
     void shouldAddNoAbstractMethodToWhatUsersImplement(final String file) throws IOException, ReflectiveOperationException {
         final Set<String> implementedByCairn = Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient");
         final List<String> added = new ArrayList<>();
@@ -174,9 +172,12 @@ final class ApiTest {
     }
 
     @Test
-    void shouldGuardEveryPromisedPackage() throws IOException {
-        final Stream<String> guarded = released(LAST_RELEASE).keySet().stream().map(ApiTest::packageOf);
-        assertEquals(packages(), Stream.concat(guarded, NEW_PACKAGES.stream()).collect(Collectors.toSet()));
+    void shouldListEveryTypeThatBecomesPublic() throws IOException, ReflectiveOperationException {
+        final Set<String> visible = visibleTypes();
+        final Set<String> released = released(LAST_RELEASE).keySet();
+        assertEquals(List.of(), listedTypes().stream().filter(name -> !visible.contains(name)).toList(), "docs/api.md lists it, but it is not there");
+        assertEquals(List.of(), internalTypes().stream().filter(name -> !released.contains(name)).toList(),
+            "make it package-private, move it to an internal package, or promise it in docs/api.md");
     }
 
     static class Before {
@@ -223,8 +224,18 @@ final class ApiTest {
         }
     }
 
-    @Test
-    void shouldWriteDownWhatTheNextReleaseShows() throws IOException, ReflectiveOperationException {
+    private static Set<String> listedTypes() throws IOException {
+        return PACKAGE.matcher(Files.readString(Path.of("../docs/api.md"))).results()
+            .flatMap(row -> Stream.of(row.group(2).split(", ")).map(type -> row.group(1) + "." + type)).collect(Collectors.toSet());
+    }
+
+    /** The top-level types that are public in the packages of docs/api.md, but not listed there. */
+    private static List<String> internalTypes() throws IOException, ReflectiveOperationException {
+        final Set<String> listed = listedTypes();
+        return visibleTypes().stream().filter(name -> !name.contains("$") && !listed.contains(name)).toList();
+    }
+
+    private static Set<String> visibleTypes() throws IOException, ReflectiveOperationException {
         final Set<String> names = new TreeSet<>();
         for (final String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
             if (entry.endsWith("/classes")) {
@@ -236,12 +247,21 @@ final class ApiTest {
             }
         }
         final Set<String> packages = packages();
-        final List<String> lines = new ArrayList<>();
+        final Set<String> visible = new TreeSet<>();
         for (final String name : names) {
             if (packages.contains(packageOf(name)) && !"io.cairn.engine.EngineAccess".equals(name) && isVisible(load(name))) {
-                lines.add(name);
-                facts(load(name), false).forEach(fact -> lines.add(FACT + fact));
+                visible.add(name);
             }
+        }
+        return visible;
+    }
+
+    @Test
+    void shouldWriteDownWhatTheNextReleaseShows() throws IOException, ReflectiveOperationException {
+        final List<String> lines = new ArrayList<>();
+        for (final String name : visibleTypes()) {
+            lines.add(name);
+            facts(load(name), false).forEach(fact -> lines.add(FACT + fact));
         }
         assertFalse(lines.isEmpty());
         Files.write(Path.of("target", "api.txt"), lines);
