@@ -1,8 +1,8 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.engine.pipeline.link.BlockedCallers;
 import io.cairn.engine.pipeline.link.StackGuard;
-import io.cairn.engine.pipeline.link.YieldBackoff;
 import io.cairn.fsm.jit.Outlined;
 
 import java.util.Queue;
@@ -53,7 +53,7 @@ final class StoreConnection {
         }
     };
     private final AtomicInteger round = new AtomicInteger();
-    private final YieldBackoff yieldBackoff = new YieldBackoff();
+    private final Backoff yieldBackoff = new Backoff();
     private volatile boolean isRetryScheduled;
     private volatile boolean isClosing;
     /** Approximate: callers count without synchronization. */

@@ -132,7 +132,7 @@ final class Threading {
         final WakeupIdleStrategy sequencerIdle = new WakeupIdleStrategy(
             sequencerWakeup,
             configuration.choice(ConfigKeys.IDLE_SEQUENCER, IdleKind.class),
-            sequencerWakeup.isWokenByMessages() ? new MemberPark(sequencer, settings.nanoClock()) : park)
+            sequencerWakeup.isWokenByMessages() ? sequencer::parkNs : park)
             .parkingOnLightLoad(gauge);
         // A spinning Sequencer reports no waits, so the load never counts as light.
         final IdleStrategy gauging = sequencerIdle.parks() ?

@@ -13,7 +13,6 @@ import java.util.function.LongSupplier;
  * park: that is what makes the {@link Wakeup} lossless.
  */
 public final class WakeupIdleStrategy implements IdleStrategy {
-    private static final int SPINS = 200;
     private static final int YIELDS = 500;
 
     /** A cycle that asks the network takes as long as ten others, and a message wakes who sleeps. */
@@ -26,16 +25,12 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     private final int yields;
     private final IdleKind kind;
     private final LongSupplier parkMaxNs;
-    private final YieldBackoff yieldBackoff = new YieldBackoff();
+    private final Backoff backoff = new Backoff();
     private LoadGauge gauge;
     private int idleCount;
     private boolean hasParked;
     private boolean announced;
     private boolean isQuiet;
-
-    public WakeupIdleStrategy(final Wakeup wakeup, final IdleKind kind, final long parkMaxNs) {
-        this(wakeup, kind, () -> parkMaxNs);
-    }
 
     /** With a limit that is asked for before each park. */
     public WakeupIdleStrategy(final Wakeup wakeup, final IdleKind kind, final LongSupplier parkMaxNs) {
@@ -47,7 +42,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
         this.wakeup = wakeup;
         this.kind = kind;
         this.parkMaxNs = parkMaxNs;
-        spins = isBrief ? 0 : SPINS;
+        spins = isBrief ? 0 : Backoff.SPINS;
         yields = isBrief ? NETWORK_YIELDS : YIELDS;
     }
 
@@ -75,7 +70,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     @Override
     public void idle(final int workCount) {
         if (workCount > 0) {
-            yieldBackoff.onWork(workCount);
+            backoff.onWork(workCount);
             reset();
         } else {
             idle();
@@ -104,7 +99,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
             announceThenPark();
         } else if (idleCount <= spins) {
             Thread.onSpinWait();
-        } else if (idleCount > spins + yields || !yieldBackoff.tryYield()) {
+        } else if (idleCount > spins + yields || !backoff.tryYield()) {
             rest();
             announceThenPark();
         }

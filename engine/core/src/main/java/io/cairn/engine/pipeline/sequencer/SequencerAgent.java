@@ -61,6 +61,8 @@ public final class SequencerAgent implements Agent {
     private static final int LONG_BATCH_ENTRIES = 16;
     private static final long LOOK_NS = 500_000;
     private static final int STANDING_MASK = 15;
+    private static final long PARK_MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(50);
     /** A leader that is short of space keeps no log for a follower that is further behind than this. */
     private static final long FOLLOWER_LAG_MAX_NS = TimeUnit.SECONDS.toNanos(10);
     private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
@@ -111,6 +113,8 @@ public final class SequencerAgent implements Agent {
     private boolean serving;
     private long heldPosition = -1;
     private long committed;
+    private long seenActivity = -1;
+    private long activeNs;
 
     /**
      * @param settings  of the node.
@@ -397,15 +401,20 @@ public final class SequencerAgent implements Agent {
         core.onElectionTimeout();
     }
 
-    /** @return a number that stays the same while a member has nothing to do but exchange heartbeats. */
-    public long activityCount() {
-        return tail.lastIndex() + committed + taken + core.term() + core.confirmedTicket() + replicator.bulkCount() +
+    /**
+     * The park timeout of a member whose Sequencer is woken by messages. Some work arrives without a signal, so an active member parks for one
+     * millisecond. An idle member parks for half the time since its last activity, but wakes for its next heartbeat or election timeout.
+     */
+    public long parkNs() {
+        final long nowNs = nanoClock.nanoTime();
+        // Heartbeats change none of these.
+        final long activity = tail.lastIndex() + committed + taken + core.term() + core.confirmedTicket() + replicator.bulkCount() +
             (remoteClients == null ? 0 : remoteClients.activityCount()) + control.submittedCount();
-    }
-
-    /** @return when the next heartbeat or election is due. */
-    public long deadlineNs() {
-        return core.deadlineNs();
+        if (activity != seenActivity) {
+            seenActivity = activity;
+            activeNs = nowNs;
+        }
+        return Math.max(PARK_MIN_NS, Math.min(Math.min(PARK_MAX_NS, (nowNs - activeNs) / 2), core.deadlineNs() - nowNs + PARK_MIN_NS));
     }
 
     /** @return what may be asked of this member besides commands. */

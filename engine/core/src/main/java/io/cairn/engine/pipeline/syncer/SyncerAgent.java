@@ -8,12 +8,12 @@ import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.BackgroundPark;
+import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.RequestSlot;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
-import io.cairn.engine.pipeline.link.YieldBackoff;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 import io.cairn.wal.LogRepair;
@@ -54,7 +54,7 @@ public final class SyncerAgent implements Agent {
 
     private final GroupCommit gathering;
     private final BackgroundPark park;
-    private final YieldBackoff yieldBackoff = new YieldBackoff();
+    private final Backoff backoff = new Backoff();
     private final Span hardStateSpan = new Span(Operation.FSYNC);
     /** Null where no commit waits for an fsync, or time is not the machine's. */
     private final IoBudget budget;
@@ -132,7 +132,7 @@ public final class SyncerAgent implements Agent {
             work += log.forceFull();
         } else if (log.appendedPosition() != log.durablePosition()) {
             // Commands wait for company: who slept now would come too late for them.
-            if (!gathering.isDraining() && !yieldBackoff.tryYield()) {
+            if (!gathering.isDraining() && !backoff.tryYield()) {
                 LockSupport.parkNanos(PARK_GATHERING_NS);
             }
             work++;

@@ -16,7 +16,7 @@ class LoadGaugeTest {
 
     private final LoadGauge gauge = new LoadGauge();
     private final PipelinePositions positions = new PipelinePositions(0, 0);
-    private final WakeupIdleStrategy strategy = new WakeupIdleStrategy(new Wakeup(true), IdleKind.BACKOFF, 0).parkingOnLightLoad(gauge);
+    private final WakeupIdleStrategy strategy = new WakeupIdleStrategy(new Wakeup(true), IdleKind.BACKOFF, () -> 0).parkingOnLightLoad(gauge);
     private GaugingIdleStrategy sequencer = new GaugingIdleStrategy(strategy, gauge, positions, () -> this.nowNs, false);
     private long nowNs;
 

@@ -1,15 +1,19 @@
 package io.cairn.engine.pipeline.link;
 
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Suspends yielding while a busy thread shares the core. Each yield then gives away a whole time slice, whereas a thread that sleeps gets the core
  * back as soon as it is woken. Any thread; a lost update costs one yield more or less.
  */
-public final class YieldBackoff {
+public final class Backoff {
+    static final int SPINS = 200;
     static final long SUSPENSION_MIN_NS = TimeUnit.MILLISECONDS.toNanos(10);
     static final long SUSPENSION_MAX_NS = TimeUnit.MILLISECONDS.toNanos(320);
 
+    private static final int YIELDS = 200;
+    private static final long PARK_NS = TimeUnit.MICROSECONDS.toNanos(50);
     private static final long TIME_SLICE_NS = TimeUnit.MICROSECONDS.toNanos(1_500);
     /** A lost time slice outweighs so many quick yields. */
     private static final int LOSS = 8;
@@ -20,6 +24,21 @@ public final class YieldBackoff {
     private int debt;
     private long lostNs;
     private long suspensionNs;
+
+    /**
+     * @param idleCount how often there was nothing yet.
+     * @return the next count.
+     */
+    public static int pause(final int idleCount) {
+        if (idleCount < SPINS) {
+            Thread.onSpinWait();
+        } else if (idleCount < SPINS + YIELDS) {
+            Thread.yield();
+        } else {
+            LockSupport.parkNanos(PARK_NS);
+        }
+        return idleCount + 1;
+    }
 
     /** @return false if the thread did not yield, and should sleep instead. */
     public boolean tryYield() {

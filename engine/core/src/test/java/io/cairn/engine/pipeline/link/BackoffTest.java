@@ -2,16 +2,16 @@ package io.cairn.engine.pipeline.link;
 
 import org.junit.jupiter.api.Test;
 
-import static io.cairn.engine.pipeline.link.YieldBackoff.SUSPENSION_MAX_NS;
-import static io.cairn.engine.pipeline.link.YieldBackoff.SUSPENSION_MIN_NS;
+import static io.cairn.engine.pipeline.link.Backoff.SUSPENSION_MAX_NS;
+import static io.cairn.engine.pipeline.link.Backoff.SUSPENSION_MIN_NS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-final class YieldBackoffTest {
+final class BackoffTest {
     private static final long QUICK_NS = 2_000;
     private static final long LOST_NS = 3_000_000;
 
-    private final YieldBackoff backoff = new YieldBackoff();
+    private final Backoff backoff = new Backoff();
     private long nowNs = -7_000_000;
 
     private void yieldFor(final long durationNs, final int times) {
