@@ -5,7 +5,6 @@ import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.config.StateStorage;
 import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 
@@ -103,9 +102,6 @@ public final class Questions {
     }
 
     private Question hugePages() {
-        if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
-            return question(ConfigKeys.STATE_HUGE_PAGES, List.of(), "a scratch file has none");
-        }
         return question(ConfigKeys.STATE_HUGE_PAGES, List.of("false", "true"), "");
     }
 

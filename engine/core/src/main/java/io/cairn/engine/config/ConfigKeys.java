@@ -220,7 +220,7 @@ public final class ConfigKeys {
     /** Most memory or file the state may take, bytes. */
     public static final ConfigKey STATE_MEMORY_MAX = register(ConfigKey.size("state.memory.max", "4096g").between("1m", "8192g")
         .doc("Maximum size of the state's pages, in memory and on disk together. Commands that add data are rejected before it is reached; entries "
-            + "already in the log are still applied. With state.storage=file the default is 64g.")
+            + "already in the log are still applied.")
         .cost("The heap needs about 16 MiB for each GiB of state; while a snapshot is written, changed pages count twice."));
 
     /** Memory for cached pages, bytes; 0 is automatic. */
@@ -246,13 +246,13 @@ public final class ConfigKeys {
 
     /** Where pages live: a {@link StateStorage}. */
     public static final ConfigKey STATE_STORAGE = register(ConfigKey.choice("state.storage", StateStorage.class, StateStorage.MEMORY)
-        .doc("Where pages are kept: in a cache in memory, or all in a mapped scratch file. Either lets the state exceed memory.")
-        .cost("With file, every start copies the whole state, and state.cache.size has no effect."));
+        .doc("Obsolete: both values use the page cache.")
+        .cost("None."));
 
     /** Directory of the scratch file; empty means {@code state} under the data directory. */
     public static final ConfigKey STATE_DIR = register(ConfigKey.text("state.dir", "")
-        .doc("Directory of the scratch file where state.storage is file; empty means state under the data directory.")
-        .cost("A slow device there slows every operation on the state."));
+        .doc("Obsolete: with state.storage=file, scratch files of older versions are deleted here; empty means state under the data directory.")
+        .cost("None."));
 
     /** Capacity of the ingress ring, bytes. */
     public static final ConfigKey INGRESS_RING_SIZE = register(ConfigKey.size("ingress.ring.size", "16m").between("16k", "1g").powerOfTwo()
@@ -311,7 +311,6 @@ public final class ConfigKeys {
         .doc("Capacity of the log of distinct errors in the counters file.")
         .cost("Takes that much of the counters file; when it is full, new kinds of error are only counted."));
 
-    /* @@ */
     /** Port of the Prometheus endpoint. */
     public static final ConfigKey PROMETHEUS_PORT = register(ConfigKey.integer("prometheus.port", "0").between("1", "65535").zeroIsOff()
         .doc("Port of the Prometheus text endpoint (/metrics).")

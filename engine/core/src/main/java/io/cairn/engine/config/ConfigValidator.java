@@ -29,10 +29,8 @@ import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL;
 import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_TRIGGER_RATIO;
 import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
 import static io.cairn.engine.config.ConfigKeys.STATE_EXTENT_SIZE;
-import static io.cairn.engine.config.ConfigKeys.STATE_HUGE_PAGES;
 import static io.cairn.engine.config.ConfigKeys.STATE_MEMORY_MAX;
 import static io.cairn.engine.config.ConfigKeys.STATE_PAGE_SIZE;
-import static io.cairn.engine.config.ConfigKeys.STATE_STORAGE;
 import static io.cairn.engine.config.ConfigKeys.SYNCER_THREAD;
 import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
 import static io.cairn.engine.config.ConfigKeys.WAL_RECORD_MAX;
@@ -104,11 +102,6 @@ final class ConfigValidator {
             throw contradiction(configuration, SNAPSHOT_INCREMENTAL, SNAPSHOT_CHAIN_MAX,
                 "allow at least one incremental snapshot, or set snapshot.incremental=false");
         }
-        final boolean isHugeAsked = configuration.bool(STATE_HUGE_PAGES) &&
-            configuration.setting(STATE_HUGE_PAGES).layer() != EffectiveConfiguration.Layer.DEFAULT;
-        if (isHugeAsked && configuration.choice(STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
-            throw contradiction(configuration, STATE_HUGE_PAGES, STATE_STORAGE, "a scratch file has no huge pages; set state.huge.pages=false");
-        }
     }
 
     /**
@@ -142,8 +135,7 @@ final class ConfigValidator {
                 " has no effect but with threading.mode=invoker, single, callers or auto and durability=group: elsewhere the Syncer has a thread " +
                 "anyway");
         }
-        if (chosen(configuration, STATE_CACHE_SIZE) && configuration.sizeBytes(STATE_CACHE_SIZE) > limits.memoryBytes() &&
-            configuration.choice(STATE_STORAGE, StateStorage.class) == StateStorage.MEMORY) {
+        if (chosen(configuration, STATE_CACHE_SIZE) && configuration.sizeBytes(STATE_CACHE_SIZE) > limits.memoryBytes()) {
             doubts.add(given(configuration, STATE_CACHE_SIZE) + " is more than the memory limit of this process, " +
                 LimitedDefaults.written(limits.memoryBytes()) + ": the system would throttle or kill it before the cache is full");
         }

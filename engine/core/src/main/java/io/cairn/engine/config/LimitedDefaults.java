@@ -8,8 +8,6 @@ import java.util.Map;
 
 import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_READ_THREADS;
 import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
-import static io.cairn.engine.config.ConfigKeys.STATE_MEMORY_MAX;
-import static io.cairn.engine.config.ConfigKeys.STATE_STORAGE;
 
 /**
  * Defaults and values of a profile, made smaller where the process may have less than the machine has. A value that the user set is not changed.
@@ -35,17 +33,8 @@ final class LimitedDefaults {
         if (limits.isMemoryLimited()) {
             defaults.limitCache(heapBytes);
         }
-        defaults.limitScratchFile();
         if (limits.cores() < limits.machineCores()) {
             defaults.limitReadThreads();
-        }
-    }
-
-    /** The scratch file keeps a table with an entry for each extent that it could ever have. */
-    private void limitScratchFile() {
-        if (ConfigKey.word(StateStorage.FILE).equals(settings.get(STATE_STORAGE).value()) &&
-            settings.get(STATE_MEMORY_MAX).value().equals(STATE_MEMORY_MAX.defaultValue())) {
-            put(STATE_MEMORY_MAX, "64g", STATE_STORAGE + "=file");
         }
     }
 

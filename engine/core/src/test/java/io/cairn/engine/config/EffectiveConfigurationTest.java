@@ -177,8 +177,7 @@ class EffectiveConfigurationTest {
         "ingress.ring.size | 1m | wal.record.max | 1m | a ring must hold eight of the longest records, at least 16m",
         "reply.ring.size | 8m | wal.record.max | 1m | a ring must hold eight of the longest records, at least 16m",
         "state.memory.max | 16m | state.extent.size | 16m | the state must have room for two extents",
-        "snapshot.incremental | true | snapshot.chain.max | 0 | allow at least one incremental snapshot, or set snapshot.incremental=false",
-        "state.huge.pages | true | state.storage | file | a scratch file has no huge pages; set state.huge.pages=false"
+        "snapshot.incremental | true | snapshot.chain.max | 0 | allow at least one incremental snapshot, or set snapshot.incremental=false"
     })
     void shouldNameBothKeysWhenTheyContradict(
         final String left, final String leftValue, final String right, final String rightValue, final String wayOut) {
@@ -189,8 +188,8 @@ class EffectiveConfigurationTest {
     }
 
     @Test
-    void shouldAcceptAScratchFileWithoutAWordOnHugePages() {
-        assertEquals("file", builder().set("state.storage", "file").conclude().text(ConfigKeys.STATE_STORAGE));
+    void shouldAcceptTheObsoleteFileStorageWithHugePages() {
+        assertEquals("file", builder().set("state.storage", "file").set("state.huge.pages", "true").conclude().text(ConfigKeys.STATE_STORAGE));
     }
 
     @Test

@@ -98,9 +98,6 @@ class ProcessLimitsTest {
         assertEquals("2g", chosen.text(ConfigKeys.STATE_CACHE_SIZE));
         assertEquals(List.of("state.cache.size=2g (code) is more than the memory limit of this process, 600m: the system would throttle or " +
             "kill it before the cache is full"), chosen.warnings());
-        final EffectiveConfiguration inAFile = EffectiveConfiguration.builder().systemProperties(new Properties()).limits(limits)
-            .set(ConfigKeys.STATE_STORAGE, StateStorage.FILE).conclude();
-        assertEquals("64g", inAFile.text(ConfigKeys.STATE_MEMORY_MAX));
     }
 
     @Test

@@ -37,22 +37,21 @@ class TuningPageTest {
             .map(name -> EffectiveConfiguration.builder().systemProperties(new Properties()).cores(8).profile(name).conclude())
             .toList();
         final StringBuilder text = new StringBuilder(16_384);
-        text.append("\n| key |");
-        Profile.names().forEach(name -> text.append(' ').append(name).append(" |"));
-        text.append("\n|---|").append("---|".repeat(profiles.size())).append('\n');
+        text.append("\nkey | ").append(String.join(" | ", Profile.names())).append('\n').append("---|".repeat(profiles.size())).append("---\n");
         for (final ConfigKey key : ConfigKeys.all()) {
-            text.append("| `").append(key.name()).append("` |");
-            for (final EffectiveConfiguration profile : profiles) {
-                final String value = profile.text(key).isEmpty() ? "(empty)" : profile.text(key);
-                final boolean departs = !profile.text(key).equals(profiles.get(0).text(key));
-                text.append(departs ? " **" : " ").append(value).append(departs ? "** |" : " |");
+            final List<String> values = profiles.stream().map(profile -> profile.text(key)).toList();
+            if (values.stream().distinct().count() > 1) {
+                text.append('`').append(key.name()).append("`|").append(values.get(0));
+                values.stream().skip(1).forEach(value -> text.append('|').append(value.equals(values.get(0)) ? value : "**" + value + "**"));
+                text.append('\n');
             }
-            text.append('\n');
         }
-        text.append("\nWhat departs from `balanced` is bold.\n\n");
+        text.append("\nEach key below is shown with its default, which is its value in `balanced`, and the values it accepts.\n\n");
         for (final ConfigKey key : ConfigKeys.all()) {
-            text.append("* **`").append(key.name()).append("`** (").append(key.allowed().replace("|", ", ")).append(")<br>\n  ");
-            text.append(key.doc()).append("<br>\n  *Cost:* ").append(key.cost()).append('\n');
+            final String value = profiles.get(0).text(key);
+            final String allowed = key.allowed().replace("|", ", ").replace("0 = off", "0=off").replace("a text", "text");
+            text.append("* **`").append(key.name()).append('=').append(value).append("`** (").append(allowed).append(")<br>\n  ").append(key.doc());
+            text.append("None.".equals(key.cost()) ? "" : "<br>\n  *Cost:* " + key.cost()).append('\n');
         }
         return text.append('\n').toString();
     }

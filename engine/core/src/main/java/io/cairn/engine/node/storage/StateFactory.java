@@ -11,17 +11,16 @@ import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.page.DamagedPageException;
-import io.cairn.fsm.page.ExtentSource;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.Tables;
-import io.cairn.memory.ScratchFileExtentSource;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.wal.platform.OperatingSystem;
+import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
 
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -40,7 +39,7 @@ public final class StateFactory {
     private static final long BEYOND_BOUND_MIN = 1L << 30;
     /** Leaves some of the page ids to that reserve. */
     private static final long ADMITTED_PAGES_MAX = 15L << 27;
-    /** The tables take about 48 bytes for each page, half of that without a cache, and may have three quarters of the heap. */
+    /** The tables take about 48 bytes for each page, and may have three quarters of the heap. */
     private static final int HEAP_BYTES_PER_PAGE = 64;
     /** What an engine needs of the heap whatever its state. */
     private static final long HEAP_BASE_BYTES = 32L << 20;
@@ -49,7 +48,6 @@ public final class StateFactory {
     private final EffectiveConfiguration configuration;
     /** One for each page size: a snapshot of another member may have another than this node. */
     private final Map<Integer, PageCache> caches = new ConcurrentHashMap<>();
-    private int arenaCount;
 
     StateFactory(final NodeSettings settings) {
         this.settings = settings;
@@ -60,16 +58,13 @@ public final class StateFactory {
         final long admitted = admittedPages(configuration, pageSize);
         final long pagesMax = Math.min(Math.max(BEYOND_BOUND * admitted, admitted + BEYOND_BOUND_MIN / pageSize), Integer.MAX_VALUE - 8L);
         final int extentPages = (int)Math.max(1, configuration.sizeBytes(ConfigKeys.STATE_EXTENT_SIZE) / pageSize);
-        if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
-            if (!OperatingSystem.CURRENT.renamesFilesInUse()) {
-                throw new EngineException("state.storage=file deletes mapped files, which this system refuses; remove the setting");
-            }
-            return new PageArena(newScratchFile(), pageSize, extentPages, (int)pagesMax);
-        }
         return caches.computeIfAbsent(pageSize, size -> newCache(size, extentPages)).newArena((int)pagesMax);
     }
 
     private PageCache newCache(final int pageSize, final int extentPages) {
+        if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
+            deleteScratchFiles(configuration.directory(ConfigKeys.STATE_DIR, settings.dataDirectory().resolve(NodeStorage.STATE_DIRECTORY)));
+        }
         return new PageCache(CacheSize.of(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
     }
 
@@ -98,21 +93,16 @@ public final class StateFactory {
 
     /** The page tables grow on the heap with the state. Writes are refused before they exhaust it, which would stop the whole process. */
     static int admittedPages(final EffectiveConfiguration configuration, final int pageSize, final long heapBytes) {
-        final boolean isInFile = configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE;
         final long roomBytes = Math.max(heapBytes / 4, heapBytes - HEAP_BASE_BYTES);
-        return (int)Math.min(admittedPages(configuration, pageSize), roomBytes / (isInFile ? HEAP_BYTES_PER_PAGE / 2 : HEAP_BYTES_PER_PAGE));
+        return (int)Math.min(admittedPages(configuration, pageSize), roomBytes / HEAP_BYTES_PER_PAGE);
     }
 
-    /** @return the cache of arenas with that page size; null where pages are in a scratch file. */
-    private PageCache cache(final int pageSize) {
-        return caches.get(pageSize);
-    }
-
-    private ExtentSource newScratchFile() {
-        return new ScratchFileExtentSource(
-            settings.storageIo(),
-            configuration.directory(ConfigKeys.STATE_DIR, settings.dataDirectory().resolve(NodeStorage.STATE_DIRECTORY)),
-            arenaCount++);
+    /** Older versions kept all pages in a scratch file if {@code state.storage=file}, and left that file on disk if they crashed. */
+    private void deleteScratchFiles(final Path dir) {
+        final StorageIo io = settings.storageIo();
+        if (io.exists(dir)) {
+            io.list(dir).stream().filter(name -> name.matches("pages-\\d+\\.scratch")).forEach(name -> io.delete(dir.resolve(name)));
+        }
     }
 
     private StateMachine newMachine() {
@@ -164,7 +154,7 @@ public final class StateFactory {
                 CloseHelper.quietClose(machine);
             }
         }
-        state.complete(sessions, machine, cache(state.tables().arena().pageSize()));
+        state.complete(sessions, machine, caches.get(state.tables().arena().pageSize()));
         return state;
     }
 
