@@ -1,17 +1,20 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.pace.Pacer;
 import io.cairn.wal.io.IoBudget;
 
 import java.nio.file.Path;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
 
 /** Limits the rate of a copy by parking its thread, and ends the copy when that thread is interrupted. One thread. */
 public final class CopyThrottle implements ReadPace {
-    private final RateLimit rate;
+    private final Pacer pacer;
     private final boolean isLimited;
-    private final IoBudget budget;
     private final Path target;
-    private long sliceStartNs = System.nanoTime();
+    private final LongPredicate keepWaiting = nowNs -> {
+        checkInterrupt();
+        return true;
+    };
 
     /**
      * Creates a throttle.
@@ -21,9 +24,8 @@ public final class CopyThrottle implements ReadPace {
      * @param target         of the copy, for messages.
      */
     public CopyThrottle(final long bytesPerSecond, final IoBudget budget, final Path target) {
-        rate = new RateLimit(bytesPerSecond);
         isLimited = bytesPerSecond > 0;
-        this.budget = isLimited ? budget : null;
+        pacer = new Pacer(bytesPerSecond, isLimited ? budget : null, System::nanoTime);
         this.target = target;
     }
 
@@ -38,16 +40,7 @@ public final class CopyThrottle implements ReadPace {
 
     @Override
     public void onRead(final long bytes) {
-        checkInterrupt();
-        rate.spent(bytes, System.nanoTime());
-        if (budget != null) {
-            budget.pace(sliceStartNs);
-        }
-        for (long nowNs = System.nanoTime(); !rate.allows(nowNs); nowNs = System.nanoTime()) {
-            LockSupport.parkNanos(rate.nextNs() - nowNs);
-            checkInterrupt();
-        }
-        sliceStartNs = System.nanoTime();
+        pacer.await(bytes, Long.MAX_VALUE, keepWaiting);
     }
 
     void checkInterrupt() {

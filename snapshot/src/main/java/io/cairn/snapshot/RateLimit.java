@@ -1,5 +1,7 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.pace.Pacer;
+
 /**
  * Spaces out bytes on a clock that is an argument: after n bytes, nothing for n / rate. Who comes a little late, because a thread does not wake to
  * the microsecond, catches up; more than that is not saved up, so a slice never follows a burst.
@@ -7,11 +9,7 @@ package io.cairn.snapshot;
  * <p>Owner: the Snapshotter.
  */
 public final class RateLimit {
-    private static final long LATE_MAX_NS = 2_000_000L;
-
-    private final long bytesPerSecond;
-    private long nextNs;
-    private boolean started;
+    private final Pacer pacer;
 
     /**
      * Nothing was spent yet.
@@ -19,7 +17,7 @@ public final class RateLimit {
      * @param bytesPerSecond 0 for no limit.
      */
     public RateLimit(final long bytesPerSecond) {
-        this.bytesPerSecond = bytesPerSecond;
+        pacer = new Pacer(bytesPerSecond, null, System::nanoTime);
     }
 
     /**
@@ -29,7 +27,7 @@ public final class RateLimit {
      * @return false while what was spent is still being waited for.
      */
     public boolean allows(final long nowNs) {
-        return bytesPerSecond == 0 || !started || nowNs - nextNs >= 0;
+        return pacer.allows(nowNs);
     }
 
     /**
@@ -39,20 +37,6 @@ public final class RateLimit {
      * @param nowNs monotonic time.
      */
     public void spent(final long bytes, final long nowNs) {
-        if (bytesPerSecond > 0 && bytes > 0) {
-            final long from = started && nowNs - nextNs <= LATE_MAX_NS ? nextNs : nowNs;
-            nextNs = from + (long)(bytes * 1e9 / bytesPerSecond);
-            started = true;
-        }
-    }
-
-    /** Forgets what was spent. */
-    void reset() {
-        started = false;
-    }
-
-    /** When the next bytes may go; only meaningful while {@link #allows} says no. */
-    long nextNs() {
-        return nextNs;
+        pacer.spent(bytes, nowNs);
     }
 }

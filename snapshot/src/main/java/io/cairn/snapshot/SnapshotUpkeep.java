@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.io.StorageException;
 
@@ -27,7 +28,7 @@ public final class SnapshotUpkeep {
 
     private final SnapshotContext context;
     private final SnapshotShelf shelf;
-    private final RateLimit rate;
+    private final Pacer rate;
     private final boolean isFallbackConfigured;
     private final Set<String> givenUp = new HashSet<>();
 
@@ -56,7 +57,7 @@ public final class SnapshotUpkeep {
         this.context = context;
         this.shelf = shelf;
         chain = new ChainUpkeep(context, shelf.catalog);
-        rate = new RateLimit(context.rateBytesPerSecond());
+        rate = new Pacer(context.rateBytesPerSecond(), null, System::nanoTime);
         isFallbackConfigured = context.fallback();
     }
 

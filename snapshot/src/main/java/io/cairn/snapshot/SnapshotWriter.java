@@ -13,6 +13,7 @@ import io.cairn.snapshot.format.PageProvider;
 import io.cairn.snapshot.format.PageRecord;
 import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.snapshot.pace.Pacer;
 import org.agrona.CloseHelper;
 
 import java.util.List;
@@ -62,7 +63,7 @@ public final class SnapshotWriter {
     private final SnapshotRequest request;
     /** What the state descends from, the top first; null for a full snapshot. */
     private final List<SnapshotManifest> chain;
-    private final RateLimit rate;
+    private final Pacer rate;
     private final PageProvider provider = this::copyPage;
     private RootPages pages;
     private int nextPageId;
@@ -97,7 +98,7 @@ public final class SnapshotWriter {
         this.buffers = buffers;
         this.request = request;
         this.chain = chain;
-        rate = new RateLimit(context.rateBytesPerSecond());
+        rate = new Pacer(context.rateBytesPerSecond(), null, System::nanoTime);
     }
 
     /**

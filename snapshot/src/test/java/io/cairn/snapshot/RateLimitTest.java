@@ -2,7 +2,6 @@ package io.cairn.snapshot;
 
 import org.junit.jupiter.api.Test;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,7 +14,7 @@ final class RateLimitTest {
         assertFalse(rate.allows(499_999_999));
         assertTrue(rate.allows(500_000_000));
         rate.spent(1, 10_000_000_000L);
-        assertEquals(10_001_000_000L, rate.nextNs(), "idle time is not saved up");
+        assertAllowsFrom(10_001_000_000L, rate, "idle time is not saved up");
     }
 
     @Test
@@ -24,9 +23,9 @@ final class RateLimitTest {
         rate.spent(1, 0);
         assertTrue(rate.allows(1_500_000));
         rate.spent(1, 1_500_000);
-        assertEquals(2_000_000, rate.nextNs(), "half a millisecond late");
+        assertAllowsFrom(2_000_000, rate, "half a millisecond late");
         rate.spent(1, 4_000_001);
-        assertEquals(5_000_001, rate.nextNs(), "more than two milliseconds late");
+        assertAllowsFrom(5_000_001, rate, "more than two milliseconds late");
     }
 
     @Test
@@ -34,5 +33,10 @@ final class RateLimitTest {
         final RateLimit rate = new RateLimit(0);
         rate.spent(Long.MAX_VALUE, 0);
         assertTrue(rate.allows(0));
+    }
+
+    private static void assertAllowsFrom(final long timeNs, final RateLimit rate, final String message) {
+        assertFalse(rate.allows(timeNs - 1), message);
+        assertTrue(rate.allows(timeNs), message);
     }
 }

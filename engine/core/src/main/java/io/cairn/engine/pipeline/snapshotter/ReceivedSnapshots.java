@@ -18,6 +18,7 @@ import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.pace.Pacer;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -95,11 +96,11 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     }
 
     /** One step, while {@link #isActive()}. */
-    int doWork(final long nowNs, final BudgetPause pause) {
+    int doWork(final long nowNs, final Pacer pause) {
         if (isInstalling) {
             return awaitInstallation(nowNs);
         }
-        return pause.isOver(nowNs) ? pause.charge(nowNs, assemble(nowNs)) : 0;
+        return pause.allows(nowNs) ? pause.charge(nowNs, assemble(nowNs)) : 0;
     }
 
     /**

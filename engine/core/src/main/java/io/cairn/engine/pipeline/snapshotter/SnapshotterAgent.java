@@ -30,6 +30,7 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.Reason;
@@ -49,6 +50,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
@@ -66,6 +68,8 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private static final long TIDY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    /** A received snapshot is verified and restored at this multiple of the transfer rate, which leaves CPU for the log and other members. */
+    private static final int INSTALL_RATE_FACTOR = 4;
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1);
     /** While the log grows and nothing is due: each wake-up takes a core from the agents that commands pass. */
     private static final long PARK_LOADED_NS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -98,7 +102,7 @@ public final class SnapshotterAgent implements Agent {
     private final LogRelease release;
     private final Compaction compaction;
     private final CacheUpkeep cache;
-    private final BudgetPause pause;
+    private final Pacer pause;
     private final BackgroundPark park;
     private final Wakeup wakeup = new Wakeup(true);
     private final Queue<CompletableFuture<SnapshotManifest>> demands = new ConcurrentLinkedQueue<>();
@@ -108,8 +112,6 @@ public final class SnapshotterAgent implements Agent {
     private final Transfers transfers;
     private final TransferMailbox transferMailbox = new TransferMailbox();
     private final ReceivedSnapshots received;
-    /** Null where everything is read at once. */
-    private final InstallPace pace;
 
     /** Null where time is not the machine's. */
     private final SleepWatch sleepWatch;
@@ -127,6 +129,7 @@ public final class SnapshotterAgent implements Agent {
     /** Entries between state and log are missing here. */
     private volatile boolean isIncomplete;
     private volatile boolean isClosing;
+    private volatile boolean isStopping;
     private volatile boolean closed;
 
     /**
@@ -187,17 +190,20 @@ public final class SnapshotterAgent implements Agent {
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
         cache = new CacheUpkeep(storage, positions, syncer, applier, statistics);
         compaction = new Compaction(storage, history, release);
-        pace = transfers == null || !settings.backgroundThreads() || transferBytesPerSecond == 0 ? null :
-            new InstallPace(transferBytesPerSecond, nanoClock, transfers.receiver()::whileBusy);
         park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
         final boolean isYielding = settings.backgroundThreads() && configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE) != 0 &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
-        pause = new BudgetPause(isYielding ? log.ioBudget() : null, nanoClock);
+        pause = new Pacer(0, isYielding ? log.ioBudget() : null, nanoClock);
         if (isYielding) {
             store.ioBudget(log.ioBudget());
         }
-        if (pace != null) {
-            store.installPace(pace);
+        if (transfers != null && settings.backgroundThreads() && transferBytesPerSecond != 0) {
+            final Pacer pacer = new Pacer(transferBytesPerSecond * INSTALL_RATE_FACTOR, null, nanoClock);
+            final LongPredicate keepWaiting = nowNs -> {
+                transfers.receiver().whileBusy(nowNs);
+                return !isStopping;
+            };
+            store.installPace(bytes -> pacer.await(bytes, PARK_BUSY_NS, keepWaiting));
         }
     }
 
@@ -279,7 +285,8 @@ public final class SnapshotterAgent implements Agent {
             storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || plan.isShortOfSpace && !plan.isFull || compaction.isRunning();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy);
-        return pause.limit(isBusy ? PARK_BUSY_NS : parkNs);
+        final long pauseNs = pause.delayNs(nanoClock.nanoTime());
+        return Math.min(isBusy ? PARK_BUSY_NS : parkNs, pauseNs > 0 ? pauseNs : Long.MAX_VALUE);
     }
 
     @Override
@@ -298,14 +305,14 @@ public final class SnapshotterAgent implements Agent {
         compaction.updateStatus();
         replan(nowNs);
         // Retention waits for a snapshot that is being received, but files that it has removed already need not.
-        final boolean mayRelease = (isReceiving() || received.isActive()) && pause.isOver(nowNs);
+        final boolean mayRelease = (isReceiving() || received.isActive()) && pause.allows(nowNs);
         final int released = mayRelease ? pause.charge(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
         return work + released + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
             case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild(nowNs) ? rebuild(nowNs) : decide(nowNs);
             case REBUILDING -> rebuild(nowNs);
             case CAPTURING -> awaitCapture();
             case FORCING -> awaitDurable();
-            case WRITING -> pause.isOver(nowNs) ? pause.charge(nowNs, write(nowNs)) : 0;
+            case WRITING -> pause.allows(nowNs) ? pause.charge(nowNs, write(nowNs)) : 0;
         };
     }
 
@@ -328,7 +335,7 @@ public final class SnapshotterAgent implements Agent {
             transfers.limitIncrements(plan.temporaryBytesMax);
         }
         if (plan.isUnthrottled) {
-            pause.cancel();
+            pause.reset();
             storage.snapshotRemoval().hurry();
         }
         if (now.isClosing) {
@@ -376,7 +383,7 @@ public final class SnapshotterAgent implements Agent {
             return 1;
         }
         final int reclaimed = isReceiving() || isClosing ? 0 : reclaim(nowNs);
-        return compacted + reclaimed + (isReceiving() || isClosing || !pause.isOver(nowNs) ? 0 : pause.charge(nowNs, tidy(nowNs)));
+        return compacted + reclaimed + (isReceiving() || isClosing || !pause.allows(nowNs) ? 0 : pause.charge(nowNs, tidy(nowNs)));
     }
 
     private int reclaim(final long nowNs) {
@@ -552,9 +559,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** Any thread: this agent is to be stopped, and what it is reading is not to keep it. */
     public void hurry() {
-        if (pace != null) {
-            pace.end();
-        }
+        isStopping = true;
     }
 
     @Override

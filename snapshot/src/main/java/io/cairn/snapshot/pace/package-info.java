@@ -1,0 +1,2 @@
+/** Throttling of background I/O. Internal. */
+package io.cairn.snapshot.pace;
