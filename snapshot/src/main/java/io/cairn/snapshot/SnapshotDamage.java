@@ -23,10 +23,49 @@ import java.util.function.Predicate;
 public final class SnapshotDamage {
     private final SnapshotContext context;
     private final SnapshotShelf shelf;
+    private final SnapshotUpkeep upkeep;
 
-    SnapshotDamage(final SnapshotContext context, final SnapshotShelf shelf) {
+    SnapshotDamage(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep) {
         this.context = context;
         this.shelf = shelf;
+        this.upkeep = upkeep;
+    }
+
+    List<SnapshotFinding> verify(final SnapshotManifest manifest) {
+        final List<SnapshotFinding> found = new ArrayList<>(new SnapshotVerifier(context.storageIo()).findDamage(context.dir(), manifest.name()));
+        if (!found.isEmpty() && shelf.catalog.get(manifest.name()) != null) {
+            upkeep.cancelRewrite();
+            shelf.drop(List.of(manifest.name()), found);
+        }
+        return found;
+    }
+
+    boolean isWhole(final SnapshotManifest manifest) {
+        final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
+        boolean isWhole = chain != null;
+        for (int i = 0; isWhole && i < chain.size(); i++) {
+            final List<SnapshotFinding> found = verify(chain.get(i));
+            found.stream().limit(1).forEach(shelf::report);
+            isWhole = found.isEmpty();
+        }
+        return isWhole;
+    }
+
+    List<SnapshotFinding> setAsideConfirmed(final List<SnapshotFinding> found) {
+        try {
+            found.stream().filter(this::isConfirmed).forEach(this::setAside);
+        } catch (final StorageException e) {
+            shelf.error("a page cannot be read now: " + e.getMessage());
+        }
+        return found;
+    }
+
+    void setAside(final SnapshotFinding finding) {
+        if (shelf.catalog.get(finding.snapshot()) != null) {
+            upkeep.cancelRewrite();
+            shelf.drop(List.of(finding.snapshot()), new ArrayList<>(List.of(finding)));
+        }
+        shelf.renameRejected(-1);
     }
 
     /**

@@ -2,16 +2,13 @@ package io.cairn.snapshot;
 
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.ManifestText.ManifestException;
-import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.directory.Leftovers;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Findings;
-import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,15 +19,14 @@ import java.util.Optional;
  */
 public final class SnapshotStore implements AutoCloseable {
     private final SnapshotContext context;
-    private final StorageIo io;
     private final SnapshotShelf shelf;
     private final SnapshotUpkeep upkeep;
     private final CatalogReader catalogReader;
     private final CachedArenas cached;
     private final SnapshotDamage damage;
-    private SnapshotBuffers buffers;
-    private SnapshotWriter writer;
-    private SnapshotInstaller installer;
+    private final StoreWrites writes;
+    private final StoreInstalls installs;
+    private final StoreRestores restores;
     private ReadPace installPace = ReadPace.NONE;
 
     /**
@@ -47,11 +43,14 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public SnapshotStore(final SnapshotContext context) {
         this.context = context;
-        io = context.storageIo();
+        final StorageIo io = context.storageIo();
         shelf = new SnapshotShelf(io, context);
         upkeep = new SnapshotUpkeep(context, shelf);
         cached = new CachedArenas(context, shelf, upkeep);
-        damage = new SnapshotDamage(context, shelf);
+        damage = new SnapshotDamage(context, shelf, upkeep);
+        writes = new StoreWrites(context, shelf, upkeep, cached);
+        installs = new StoreInstalls(context, shelf, upkeep);
+        restores = new StoreRestores(context, shelf, upkeep, cached);
         catalogReader = new CatalogReader(context, shelf.catalog);
         io.createDirectories(context.dir());
         final List<String> names = io.list(context.dir());
@@ -151,29 +150,7 @@ public final class SnapshotStore implements AutoCloseable {
      * arena.
      */
     public RestoreReport restoreNewest(final ArenaFactory factory) {
-        final List<SnapshotFinding> found = new ArrayList<>(catalogReader.findings());
-        final List<String> skipped = new ArrayList<>();
-        shelf.reject(List.copyOf(catalogReader.unusable()), skipped, found);
-        catalogReader.unusable().clear();
-        catalogReader.findings().clear();
-        LoadedSnapshot loaded = null;
-        while (loaded == null && shelf.catalog.newest() != null) {
-            final SnapshotManifest top = shelf.catalog.newest();
-            SnapshotReader.checkOwner(context, top);
-            try (SnapshotChain chain = SnapshotReader.open(context, shelf.catalog.chain(top))) {
-                loaded = new SnapshotReader(context).restore(top, factory, chain);
-                if (loaded == null) {
-                    found.addAll(SnapshotFinding.of(chain));
-                    shelf.reject(chain.damaged(), skipped, found);
-                }
-            }
-        }
-        shelf.descend(loaded == null ? null : loaded.manifest());
-        if (loaded != null) {
-            cached.onRestored(loaded);
-            shelf.renameUnlessLast();
-        }
-        return new RestoreReport(Optional.ofNullable(loaded), List.copyOf(skipped), List.copyOf(found));
+        return restores.restoreNewest(factory, catalogReader);
     }
 
     /**
@@ -185,12 +162,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws StorageException if it cannot be read now, for a reason that may pass.
      */
     public List<SnapshotFinding> verify(final SnapshotManifest manifest) {
-        final List<SnapshotFinding> found = new ArrayList<>(new SnapshotVerifier(io).findDamage(context.dir(), manifest.name()));
-        if (!found.isEmpty() && shelf.catalog.get(manifest.name()) != null) {
-            upkeep.cancelRewrite();
-            shelf.drop(List.of(manifest.name()), found);
-        }
-        return found;
+        return damage.verify(manifest);
     }
 
     /**
@@ -200,14 +172,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return true if all of it is whole, so that it can be restored without any other.
      */
     public boolean isWhole(final SnapshotManifest manifest) {
-        final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
-        boolean isWhole = chain != null;
-        for (int i = 0; isWhole && i < chain.size(); i++) {
-            final List<SnapshotFinding> found = verify(chain.get(i));
-            found.stream().limit(1).forEach(shelf::report);
-            isWhole = found.isEmpty();
-        }
-        return isWhole;
+        return damage.isWhole(manifest);
     }
 
     /**
@@ -218,10 +183,10 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws SnapshotException if it cannot begin: one is being written, or the index is not newer than the newest.
      */
     public SnapshotWriter begin(final SnapshotRequest request) {
-        if (writer == null) {
+        if (writes.writer() == null) {
             upkeep.setAsideDamaged();
         }
-        return begin(request, chainOf(request, upkeep.mayReadChain() ? shelf.lineage() : null), true);
+        return writes.begin(request, upkeep.mayReadChain() ? shelf.lineage() : null, true);
     }
 
     /**
@@ -234,89 +199,12 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws SnapshotException if it cannot begin.
      */
     public SnapshotWriter beginBeside(final SnapshotRequest request, final SnapshotManifest restored) {
-        return begin(request, chainOf(request, shelf.catalog.get(restored.name())), false);
-    }
-
-    private SnapshotWriter begin(final SnapshotRequest request, final List<SnapshotManifest> chain, final boolean isInUse) {
-        String refusal = null;
-        if (request.pin == null || request.tables == null || request.pin.root() == null) {
-            refusal = "a snapshot was requested without a pinned root: call pages(tables, pin) with a pin that is held";
-        } else if (writer != null) {
-            refusal = "a snapshot is being written: wait until it is done, or cancel it";
-        } else if (request.index <= newestIndex()) {
-            refusal = "there is a snapshot of index " + newestIndex() + " already, index " + request.index + " would add nothing";
-        }
-        if (refusal != null) {
-            if (request.pin != null) {
-                request.pin.release();
-            }
-            request.machineSnapshot.close();
-            throw new SnapshotException(refusal);
-        }
-        try {
-            // A damaged snapshot with a higher index would be preferred to this one at the next start.
-            shelf.renameRejected(request.index);
-            upkeep.cancelRewrite();
-            cached.onBegun(request.tables.arena());
-            request.createdMs = shelf.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
-            final SnapshotWriter.Listener listener = writerListener(request.tables.arena(), isInUse);
-            writer = new SnapshotWriter(context, buffers(), request, chain, upkeep.chain, listener);
-            upkeep.onWriter(writer);
-            return writer;
-        } catch (final RuntimeException e) {
-            request.pin.release();
-            request.machineSnapshot.close();
-            throw new SnapshotException("the snapshot of index " + request.index + " could not be begun: " + e.getMessage(), e);
-        }
-    }
-
-    private List<SnapshotManifest> chainOf(final SnapshotRequest request, final SnapshotManifest lineage) {
-        return request.incremental && lineage != null ? shelf.catalog.chain(lineage) : null;
+        return writes.begin(request, shelf.catalog.get(restored.name()), false);
     }
 
     /** Frees the buffers for writing until the next snapshot begins, for a process with many stores. Does nothing while one is written. */
     public void releaseBuffers() {
-        if (writer == null && buffers != null) {
-            buffers.close();
-            buffers = null;
-        }
-    }
-
-    private SnapshotBuffers buffers() {
-        if (buffers == null) {
-            buffers = new SnapshotBuffers(context.sliceBytes());
-        }
-        return buffers;
-    }
-
-    private SnapshotWriter.Listener writerListener(final PageArena arena, final boolean isInUse) {
-        return new SnapshotWriter.Listener() {
-            @Override
-            public void onCleaningFailed(final RuntimeException cause) {
-                upkeep.onCleaningFailed(cause);
-            }
-
-            @Override
-            public void onWritten(final long bytes) {
-                upkeep.onWritten(bytes);
-            }
-
-            @Override
-            public void onPublished(final SnapshotManifest manifest) {
-                shelf.descend(isInUse ? manifest : null);
-                shelf.add(manifest);
-                cached.onPublished(arena, manifest);
-                shelf.renameRejected(-1);
-                upkeep.onPublished();
-            }
-
-            @Override
-            public void onDone() {
-                writer = null;
-                upkeep.onWriter(null);
-                shelf.leftovers.suspect();
-            }
-        };
+        writes.releaseBuffers();
     }
 
     /**
@@ -353,30 +241,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return takes the chunks.
      */
     public SnapshotInstaller install(final SnapshotManifest manifest, final long topIndex, final boolean isTop) {
-        SnapshotReader.checkOwner(context, manifest);
-        if (installer != null) {
-            throw new SnapshotException("the snapshot " + installer.manifest().name() + " is being received: wait until it is done, or cancel it");
-        }
-        final SnapshotManifest base = manifest.isIncremental() ? shelf.catalog.base(manifest) : null;
-        if (topIndex < newestIndex() || topIndex == newestIndex() && (base == null || base != shelf.catalog.newest())) {
-            throw new SnapshotException("there is a snapshot of index " + newestIndex() + " already, " + manifest.name() + " would add nothing");
-        }
-        // One that was set aside under this name is what the one that comes replaces.
-        shelf.renameRejected(-1);
-        try {
-            if (shelf.directory.isInUse(manifest.name())) {
-                throw new SnapshotException("there is something named " + manifest.name() + " in " + context.dir() + " already: move it away");
-            }
-        } catch (final StorageException e) {
-            throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
-        }
-        upkeep.cancelRewrite();
-        upkeep.onArriving(manifest, base, topIndex, isTop);
-        final boolean isPart = !isTop && shelf.catalog.chain(manifest) == null;
-        final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, isPart, installPace, done -> onInstalled(done, isPart));
-        installer = begun;
-        begun.open();
-        return begun;
+        return installs.begin(manifest, topIndex, isTop, installPace);
     }
 
     /**
@@ -414,23 +279,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws SnapshotException if it is damaged, or does not fit the arena.
      */
     public LoadedSnapshot restore(final SnapshotManifest manifest, final ArenaFactory factory) {
-        SnapshotReader.checkOwner(context, manifest);
-        final List<SnapshotManifest> manifests = shelf.catalog.chain(manifest);
-        if (manifests == null) {
-            throw new SnapshotException("a base of the snapshot " + manifest.name() + " is missing");
-        }
-        upkeep.cancelRewrite();
-        try (SnapshotChain chain = SnapshotReader.open(context, manifests)) {
-            final LoadedSnapshot loaded = new SnapshotReader(context, installPace).restore(manifest, factory, chain);
-            if (loaded == null) {
-                final List<SnapshotFinding> found = new ArrayList<>(SnapshotFinding.of(chain));
-                shelf.drop(chain.damaged(), found);
-                shelf.report(found.get(0));
-                throw new SnapshotException("the snapshot " + manifest.name() + " is damaged and was set aside: " + found.get(0));
-            }
-            cached.onRestored(loaded);
-            return loaded;
-        }
+        return restores.restore(manifest, factory, installPace);
     }
 
     /**
@@ -462,15 +311,6 @@ public final class SnapshotStore implements AutoCloseable {
         return new SnapshotLease(context.dir(), chain, shelf.leased, upkeep::retry);
     }
 
-    private void onInstalled(final SnapshotManifest manifest, final boolean isPart) {
-        installer = null;
-        shelf.leftovers.suspect();
-        if (manifest != null) {
-            shelf.addReceived(manifest, isPart);
-            upkeep.retry();
-        }
-    }
-
     /**
      * Whether {@link #doWork} reads restored pages into the cache, as it does by default.
      *
@@ -488,8 +328,9 @@ public final class SnapshotStore implements AutoCloseable {
      * @return 0 when there is nothing to do now.
      */
     public int doWork(final long nowNs) {
+        final SnapshotWriter writer = writes.writer();
         final int cacheWork = cached.doWork(nowNs, writer != null && !writer.waitsForRate(nowNs));
-        if (writer == null && installer == null && !upkeep.isRewriting()) {
+        if (writer == null && installs.installer() == null && !upkeep.isRewriting()) {
             shelf.leftovers.doWork(nowNs);
         }
         return writer == null ? cacheWork + upkeep.doWork(nowNs) : 0;
@@ -513,13 +354,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return the damage; empty if none was met since the last call.
      */
     public List<SnapshotFinding> setAsideDamaged(final PageArena arena) {
-        final List<SnapshotFinding> found = takeDamage(arena);
-        try {
-            found.stream().filter(damage::isConfirmed).forEach(this::setAside);
-        } catch (final StorageException e) {
-            shelf.error("a page cannot be read now: " + e.getMessage());
-        }
-        return found;
+        return damage.setAsideConfirmed(takeDamage(arena));
     }
 
     /**
@@ -539,11 +374,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @param finding names the snapshot.
      */
     public void setAside(final SnapshotFinding finding) {
-        if (shelf.catalog.get(finding.snapshot()) != null) {
-            upkeep.cancelRewrite();
-            shelf.drop(List.of(finding.snapshot()), new ArrayList<>(List.of(finding)));
-        }
-        shelf.renameRejected(-1);
+        damage.setAside(finding);
     }
 
     /**
@@ -562,7 +393,7 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public void removeExpendable() {
         cached.followRewrites();
-        if (writer == null) {
+        if (writes.writer() == null) {
             upkeep.catchUp();
         }
         cached.closeRemoved();
@@ -683,16 +514,13 @@ public final class SnapshotStore implements AutoCloseable {
     /** Cancels what is in progress and frees the buffers. */
     @Override
     public void close() {
-        if (writer != null) {
-            writer.cancel();
+        if (writes.writer() != null) {
+            writes.writer().cancel();
         }
-        if (installer != null) {
-            installer.cancel();
+        if (installs.installer() != null) {
+            installs.installer().cancel();
         }
         upkeep.cancelRewrite();
-        if (buffers != null) {
-            buffers.close();
-            buffers = null;
-        }
+        writes.releaseBuffers();
     }
 }

@@ -20,6 +20,9 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 
+import static io.cairn.snapshot.cache.PageLocations.EXTENT_MASK;
+import static io.cairn.snapshot.cache.PageLocations.EXTENT_SHIFT;
+
 /**
  * The page table of one arena: for each page id its frame, or that it is on disk. Every change of an entry is one compare-and-set.
  * <pre>
@@ -39,9 +42,7 @@ import java.util.function.IntPredicate;
  */
 public final class CachedPages implements PageMemory, MissTimes {
     /** Page ids that are added at a time. */
-    public static final int EXTENT_PAGES = 512;
-    static final int EXTENT_SHIFT = Integer.numberOfTrailingZeros(EXTENT_PAGES);
-    static final int EXTENT_MASK = EXTENT_PAGES - 1;
+    public static final int EXTENT_PAGES = PageLocations.EXTENT_PAGES;
 
     private static final long REFERENCED = 1;
     private static final long CLEAN = 0;

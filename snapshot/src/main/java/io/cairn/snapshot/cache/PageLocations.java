@@ -23,10 +23,6 @@ import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
-import static io.cairn.snapshot.cache.CachedPages.EXTENT_MASK;
-import static io.cairn.snapshot.cache.CachedPages.EXTENT_PAGES;
-import static io.cairn.snapshot.cache.CachedPages.EXTENT_SHIFT;
-
 /**
  * Where the clean pages of an arena are on disk, and their checksums. A file stays open as long as a page needs it, also after its snapshot was
  * removed, so retention does not have to know about the cache. {@link RemovedFiles} bounds the space that this takes.
@@ -38,6 +34,10 @@ import static io.cairn.snapshot.cache.CachedPages.EXTENT_SHIFT;
  * background, and all of them before any location changes.
  */
 public final class PageLocations {
+    static final int EXTENT_PAGES = 512;
+    static final int EXTENT_SHIFT = Integer.numberOfTrailingZeros(EXTENT_PAGES);
+    static final int EXTENT_MASK = EXTENT_PAGES - 1;
+
     /** Attempts under the lock before a page counts as damaged: a device may fail once. */
     private static final int ATTEMPTS = 2;
     private static final int EXPAND_EXTENTS = 16;

@@ -1,0 +1,59 @@
+package io.cairn.snapshot;
+
+import io.cairn.wal.io.StorageException;
+
+/** Accepts one snapshot from a peer at a time, and adds it to the catalog once it is complete. Runs on the store's thread. */
+final class StoreInstalls {
+    private final SnapshotContext context;
+    private final SnapshotShelf shelf;
+    private final SnapshotUpkeep upkeep;
+    private SnapshotInstaller installer;
+
+    StoreInstalls(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep) {
+        this.context = context;
+        this.shelf = shelf;
+        this.upkeep = upkeep;
+    }
+
+    /** Returns the installer in progress, or null. */
+    SnapshotInstaller installer() {
+        return installer;
+    }
+
+    SnapshotInstaller begin(final SnapshotManifest manifest, final long topIndex, final boolean isTop, final ReadPace pace) {
+        SnapshotReader.checkOwner(context, manifest);
+        if (installer != null) {
+            throw new SnapshotException("the snapshot " + installer.manifest().name() + " is being received: wait until it is done, or cancel it");
+        }
+        final long newestIndex = shelf.newestIndex();
+        final SnapshotManifest base = manifest.isIncremental() ? shelf.catalog.base(manifest) : null;
+        if (topIndex < newestIndex || topIndex == newestIndex && (base == null || base != shelf.catalog.newest())) {
+            throw new SnapshotException("there is a snapshot of index " + newestIndex + " already, " + manifest.name() + " would add nothing");
+        }
+        // One that was set aside under this name is what the one that comes replaces.
+        shelf.renameRejected(-1);
+        try {
+            if (shelf.directory.isInUse(manifest.name())) {
+                throw new SnapshotException("there is something named " + manifest.name() + " in " + context.dir() + " already: move it away");
+            }
+        } catch (final StorageException e) {
+            throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
+        }
+        upkeep.cancelRewrite();
+        upkeep.onArriving(manifest, base, topIndex, isTop);
+        final boolean isPart = !isTop && shelf.catalog.chain(manifest) == null;
+        final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, isPart, pace, done -> onInstalled(done, isPart));
+        installer = begun;
+        begun.open();
+        return begun;
+    }
+
+    private void onInstalled(final SnapshotManifest manifest, final boolean isPart) {
+        installer = null;
+        shelf.leftovers.suspect();
+        if (manifest != null) {
+            shelf.addReceived(manifest, isPart);
+            upkeep.retry();
+        }
+    }
+}

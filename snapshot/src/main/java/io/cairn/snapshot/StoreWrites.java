@@ -1,0 +1,100 @@
+package io.cairn.snapshot;
+
+import io.cairn.fsm.page.PageArena;
+import io.cairn.snapshot.format.SnapshotBuffers;
+
+import java.util.List;
+
+/** Starts one snapshot writer at a time, owns its buffers, and adds the published snapshot to the catalog. Runs on the store's thread. */
+final class StoreWrites {
+    private final SnapshotContext context;
+    private final SnapshotShelf shelf;
+    private final SnapshotUpkeep upkeep;
+    private final CachedArenas cached;
+    private SnapshotBuffers buffers;
+    private SnapshotWriter writer;
+
+    StoreWrites(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep, final CachedArenas cached) {
+        this.context = context;
+        this.shelf = shelf;
+        this.upkeep = upkeep;
+        this.cached = cached;
+    }
+
+    /** Returns the writer in progress, or null. */
+    SnapshotWriter writer() {
+        return writer;
+    }
+
+    SnapshotWriter begin(final SnapshotRequest request, final SnapshotManifest base, final boolean isInUse) {
+        final List<SnapshotManifest> chain = request.incremental && base != null ? shelf.catalog.chain(base) : null;
+        String refusal = null;
+        if (request.pin == null || request.tables == null || request.pin.root() == null) {
+            refusal = "a snapshot was requested without a pinned root: call pages(tables, pin) with a pin that is held";
+        } else if (writer != null) {
+            refusal = "a snapshot is being written: wait until it is done, or cancel it";
+        } else if (request.index <= shelf.newestIndex()) {
+            refusal = "there is a snapshot of index " + shelf.newestIndex() + " already, index " + request.index + " would add nothing";
+        }
+        if (refusal != null) {
+            if (request.pin != null) {
+                request.pin.release();
+            }
+            request.machineSnapshot.close();
+            throw new SnapshotException(refusal);
+        }
+        try {
+            // A damaged snapshot with a higher index would be preferred to this one at the next start.
+            shelf.renameRejected(request.index);
+            upkeep.cancelRewrite();
+            cached.onBegun(request.tables.arena());
+            request.createdMs = shelf.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
+            final SnapshotWriter.Listener listener = writerListener(request.tables.arena(), isInUse);
+            buffers = buffers == null ? new SnapshotBuffers(context.sliceBytes()) : buffers;
+            writer = new SnapshotWriter(context, buffers, request, chain, upkeep.chain, listener);
+            upkeep.onWriter(writer);
+            return writer;
+        } catch (final RuntimeException e) {
+            request.pin.release();
+            request.machineSnapshot.close();
+            throw new SnapshotException("the snapshot of index " + request.index + " could not be begun: " + e.getMessage(), e);
+        }
+    }
+
+    void releaseBuffers() {
+        if (writer == null && buffers != null) {
+            buffers.close();
+            buffers = null;
+        }
+    }
+
+    private SnapshotWriter.Listener writerListener(final PageArena arena, final boolean isInUse) {
+        return new SnapshotWriter.Listener() {
+            @Override
+            public void onCleaningFailed(final RuntimeException cause) {
+                upkeep.onCleaningFailed(cause);
+            }
+
+            @Override
+            public void onWritten(final long bytes) {
+                upkeep.onWritten(bytes);
+            }
+
+            @Override
+            public void onPublished(final SnapshotManifest manifest) {
+                shelf.descend(isInUse ? manifest : null);
+                shelf.add(manifest);
+                cached.onPublished(arena, manifest);
+                shelf.renameRejected(-1);
+                upkeep.onPublished();
+            }
+
+            @Override
+            public void onDone() {
+                writer = null;
+                upkeep.onWriter(null);
+                shelf.leftovers.suspect();
+            }
+        };
+    }
+}
