@@ -9,7 +9,6 @@ import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.node.storage.SimulationHooks;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotFile;
@@ -43,6 +42,8 @@ final class SnapshotSchedule {
     final ReplayEstimate replay;
     /** The caller fills in what only it knows, before {@link #plan}. */
     final Measurements now = new Measurements();
+    /** The applied log bytes at the last {@link #plan}. The write limits of the plan are relative to this position. */
+    long logBytes;
 
     private final Plan plan = new Plan();
     private final PlanLimits limits;
@@ -111,8 +112,8 @@ final class SnapshotSchedule {
      * @return valid until the next call.
      */
     Plan plan(final long nowNs, final long snapshotIndex, final SnapshotWriter writer) {
-        final long logBytes = positions.appliedBytes.get();
-        measureState(nowNs, logBytes);
+        logBytes = positions.appliedBytes.get();
+        measureState(nowNs);
         history.newest(store.newestIndex());
         history.measure(snapshotIndex, logBytes, nowNs, now);
         now.progress = writer == null ? 0 : Math.min(1, (double)writer.bytesWritten() / Math.max(1, writer.bytesExpected()));
@@ -130,19 +131,10 @@ final class SnapshotSchedule {
 
         Planner.plan(limits, now, plan);
 
-        volume.apply(now, plan);
-        store.upkeep().unthrottle(plan.isUnthrottled);
-        store.warming(replay.isWorthWarming());
-        final WriteLimit limit = positions.writeLimit;
-        limit.reason = plan.slowReason;
-        limit.horizonNs = plan.horizonNs;
-        limit.roomBytesMin = plan.slowRoomBytesMin;
-        limit.untilBytes = logBytes + plan.slowUntilBytes;
-        limit.fromBytes = logBytes + plan.slowAfterBytes;
         return plan;
     }
 
-    private void measureState(final long nowNs, final long logBytes) {
+    private void measureState(final long nowNs) {
         if (logBytes - activeLogBytes > idleLogBytesMax) {
             activeLogBytes = logBytes;
             activeNs = nowNs;

@@ -22,6 +22,7 @@ import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotException;
@@ -44,11 +45,7 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -105,8 +102,7 @@ public final class SnapshotterAgent implements Agent {
     private final Pacer pause;
     private final BackgroundPark park;
     private final Wakeup wakeup = new Wakeup(true);
-    private final Queue<CompletableFuture<SnapshotManifest>> demands = new ConcurrentLinkedQueue<>();
-    private final List<CompletableFuture<SnapshotManifest>> waiting = new ArrayList<>();
+    private final SnapshotDemands demands = new SnapshotDemands();
 
     /** Null where this member is the only one. */
     private final Transfers transfers;
@@ -218,8 +214,7 @@ public final class SnapshotterAgent implements Agent {
      * @return completes with what is published, or with why it failed.
      */
     public CompletableFuture<SnapshotManifest> demand() {
-        final CompletableFuture<SnapshotManifest> future = new CompletableFuture<>();
-        demands.add(future);
+        final CompletableFuture<SnapshotManifest> future = demands.add();
         wakeup.signal();
         if (closed) {
             refuseDemands();
@@ -329,6 +324,19 @@ public final class SnapshotterAgent implements Agent {
         now.hasTooManyCopies = state == State.WRITING && exceedsRateToSaveMemory && cache.hasTooManyCopies();
         plannedCompaction.measure(nowNs, now, plan.continuesCompaction, compaction.isRunning());
         plan = schedule.plan(nowNs, cache.snapshotIndex(), writer);
+        applyLimits(now);
+    }
+
+    private void applyLimits(final Measurements now) {
+        volume.apply(now, plan);
+        store.upkeep().unthrottle(plan.isUnthrottled);
+        store.warming(schedule.replay.isWorthWarming());
+        final WriteLimit limit = positions.writeLimit;
+        limit.reason = plan.slowReason;
+        limit.horizonNs = plan.horizonNs;
+        limit.roomBytesMin = plan.slowRoomBytesMin;
+        limit.untilBytes = schedule.logBytes + plan.slowUntilBytes;
+        limit.fromBytes = schedule.logBytes + plan.slowAfterBytes;
         log.allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isReleasing());
         log.allocator().spareMemory(store.exceedsMemory());
         if (transfers != null) {
@@ -344,11 +352,9 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private void takeDemands() {
-        for (CompletableFuture<SnapshotManifest> demand = demands.poll(); demand != null; demand = demands.poll()) {
-            waiting.add(demand);
-        }
+        demands.accept();
         // A demand is forgotten if there is nothing to write, as while a received snapshot is ahead of the state; who asked still waits.
-        if (transfers != null && transfers.takeSnapshotWanted() || !waiting.isEmpty()) {
+        if (transfers != null && transfers.takeSnapshotWanted() || demands.isWaiting()) {
             history.demand();
         }
     }
@@ -370,8 +376,9 @@ public final class SnapshotterAgent implements Agent {
 
     private int decide(final long nowNs) {
         final long applied = positions.applied.get();
-        if (!waiting.isEmpty() && applied == store.newestIndex()) {
-            answerWithNewest();
+        if (demands.isWaiting() && applied == store.newestIndex()) {
+            store.newest().ifPresentOrElse(demands::complete,
+                () -> demands.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
             return 1;
         }
         if (!isReceiving() && volume.removeDamaged(nowNs) > 0) {
@@ -429,18 +436,6 @@ public final class SnapshotterAgent implements Agent {
     /** What a snapshot that is being received is built on must not be tidied away. */
     private boolean isReceiving() {
         return transfers != null && transfers.receiver().isActive();
-    }
-
-    private void answerWithNewest() {
-        final SnapshotManifest newest = store.newest().orElse(null);
-        for (final CompletableFuture<SnapshotManifest> future : waiting) {
-            if (newest == null) {
-                future.completeExceptionally(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of"));
-            } else {
-                future.complete(newest);
-            }
-        }
-        waiting.clear();
     }
 
     /** Compaction and retention: while there is work, one slice after the other; while there is none, a look ten times a second. */
@@ -531,8 +526,7 @@ public final class SnapshotterAgent implements Agent {
         }
         volume.onReleased(nowNs);
         if (isCurrent) {
-            waiting.forEach(future -> future.complete(manifest));
-            waiting.clear();
+            demands.complete(manifest);
         }
     }
 
@@ -542,8 +536,7 @@ public final class SnapshotterAgent implements Agent {
         statistics.onSnapshotFailure(cause);
         compaction.fail(cause);
         finish();
-        waiting.forEach(future -> future.completeExceptionally(cause));
-        waiting.clear();
+        demands.fail(cause);
     }
 
     private void finish() {
@@ -578,8 +571,7 @@ public final class SnapshotterAgent implements Agent {
                 finish();
             }
         } finally {
-            demands.addAll(waiting);
-            waiting.clear();
+            demands.fail(endCause("the snapshot was published"));
             refuseDemands();
             compaction.fail(endCause("the compaction was done"));
         }
@@ -603,10 +595,7 @@ public final class SnapshotterAgent implements Agent {
 
     private void refuseDemands() {
         compaction.refuseRequests(endCause("the compaction began"));
-        final SnapshotException cause = endCause("the snapshot was published");
-        for (CompletableFuture<SnapshotManifest> demand = demands.poll(); demand != null; demand = demands.poll()) {
-            demand.completeExceptionally(cause);
-        }
+        demands.refuseQueued(endCause("the snapshot was published"));
     }
 
     @Override
