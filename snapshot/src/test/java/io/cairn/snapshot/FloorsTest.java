@@ -32,6 +32,9 @@ final class FloorsTest {
     static final ArchRule DIRECTORIES_KNOW_THE_FORMAT = seesNothingBut("io.cairn.snapshot.directory", FORMAT);
 
     @ArchTest
+    static final ArchRule THE_PACER_KNOWS_NO_SNAPSHOTS = seesNothingBut("io.cairn.snapshot.pace");
+
+    @ArchTest
     static final ArchRule THE_PLANNER_IS_PURE = classes().that().resideInAPackage("io.cairn.snapshot.plan")
         .should().onlyDependOnClassesThat().resideInAnyPackage("io.cairn.snapshot.plan", "java.lang..", "java.util", "java.util.stream", "");
 
