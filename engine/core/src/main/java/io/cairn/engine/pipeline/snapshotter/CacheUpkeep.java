@@ -10,7 +10,6 @@ import io.cairn.engine.pipeline.link.RebuildHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageArena;
-import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.io.StorageException;
@@ -75,8 +74,7 @@ final class CacheUpkeep {
     }
 
     private long retiredBytes() {
-        final PageCache cache = storage.cache();
-        return cache == null ? 0 : cache.retiredBytes(storage.state().tables().arena());
+        return storage.cache().retiredBytes(storage.state().tables().arena());
     }
 
     /** @return the index that a snapshot would have now. A state that is rebuilt from nothing has none until it knows the members again. */

@@ -140,7 +140,7 @@ final class IncrementAssembly {
     /** The changed pages stay in memory until the end. The sender answers the refusal with a whole snapshot, which needs none. */
     private void checkRoom() {
         final PageCache cache = storage.cache();
-        if (cache != null && cache.dirtyBytes(tables.arena()) > Math.max(DIRTY_BYTES_MIN, cache.capacityBytes() / 2)) {
+        if (cache.dirtyBytes(tables.arena()) > Math.max(DIRTY_BYTES_MIN, cache.capacityBytes() / 2)) {
             throw new SnapshotException("it changes more pages than half of state.cache.size holds");
         }
     }

@@ -3,7 +3,6 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
 
 /**
@@ -69,8 +68,7 @@ final class ReplayEstimate {
 
     /** Pages that the newest snapshot does not hold. Any thread. */
     long dirtyBytes() {
-        final PageCache cache = storage.cache();
-        return cache == null ? Math.min(counts.livePages.get(), touchedPages(covered)) * pageSize() : cache.dirtyBytes();
+        return storage.cache().dirtyBytes();
     }
 
     /** How long a restart would replay now. Any thread. */
@@ -84,8 +82,7 @@ final class ReplayEstimate {
     }
 
     long nextDirtyBytes() {
-        final long bytes = storage.cache() == null ? touchedPages(frozen) * pageSize() : changedBytes() - frozen.changedBytes;
-        return Math.max(0, Math.min(dirtyBytes(), bytes));
+        return Math.max(0, Math.min(dirtyBytes(), changedBytes() - frozen.changedBytes));
     }
 
     long nextReplayNs() {
@@ -113,15 +110,11 @@ final class ReplayEstimate {
     }
 
     private long changedBytes() {
-        return storage.cache() == null ? 0 : storage.cache().changedBytes(storage.state().tables().arena());
+        return storage.cache().changedBytes(storage.state().tables().arena());
     }
 
     private int pageSize() {
         return storage.state().tables().arena().pageSize();
-    }
-
-    private long touchedPages(final Mark mark) {
-        return touchedPages(positions.applied.get() - mark.index, positions.appliedBytes.get() - mark.logBytes);
     }
 
     /** New pages need no read. */

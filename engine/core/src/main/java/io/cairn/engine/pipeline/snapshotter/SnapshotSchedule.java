@@ -10,7 +10,6 @@ import io.cairn.engine.node.storage.SimulationHooks;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.snapshot.LoadedSnapshot;
-import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
@@ -139,9 +138,8 @@ final class SnapshotSchedule {
             activeLogBytes = logBytes;
             activeNs = nowNs;
         }
-        final PageCache cache = storage.cache();
         now.isIdle = idleNs > 0 && nowNs - activeNs >= idleNs;
-        now.isCacheDirty = cache != null && cache.needsSnapshot();
+        now.isCacheDirty = storage.cache().needsSnapshot();
         now.isStarting = replay.isStarting();
         now.isLeading = positions.leading.get() != 0;
         now.lacksFallback = limits.hasFallback() && !now.isFallbackDropped && volume.lacksFallback();
@@ -183,7 +181,7 @@ final class SnapshotSchedule {
 
     /** Any thread. */
     boolean isWorthASnapshot() {
-        return Planner.isWorthASnapshot(limits.unitBytes(), replay.logBytes(), storage.cache() == null ? 0 : replay.dirtyBytes());
+        return Planner.isWorthASnapshot(limits.unitBytes(), replay.logBytes(), replay.dirtyBytes());
     }
 
     /** The state in use is that of a snapshot now, or blank. */
