@@ -37,21 +37,21 @@ class TuningPageTest {
             .map(name -> EffectiveConfiguration.builder().systemProperties(new Properties()).cores(8).profile(name).conclude())
             .toList();
         final StringBuilder text = new StringBuilder(16_384);
-        text.append("\nkey | ").append(String.join(" | ", Profile.names())).append('\n').append("---|".repeat(profiles.size())).append("---\n");
-        for (final ConfigKey key : ConfigKeys.all()) {
-            final List<String> values = profiles.stream().map(profile -> profile.text(key)).toList();
-            if (values.stream().distinct().count() > 1) {
-                text.append('`').append(key.name()).append("`|").append(values.get(0));
-                values.stream().skip(1).forEach(value -> text.append('|').append(value.equals(values.get(0)) ? value : "**" + value + "**"));
-                text.append('\n');
-            }
+        final EffectiveConfiguration balanced = profiles.get(0);
+        text.append("\n| profile | differences from `balanced` |\n|---|---|\n");
+        for (int i = 1; i < profiles.size(); i++) {
+            final EffectiveConfiguration profile = profiles.get(i);
+            final List<String> differences = ConfigKeys.all().stream().filter(key -> !profile.text(key).equals(balanced.text(key)))
+                .map(key -> "`" + key.name() + "=" + profile.text(key) + "`").toList();
+            text.append("| `").append(Profile.names().get(i)).append("` | ").append(String.join(", ", differences)).append(" |\n");
         }
-        text.append("\nEach key below is shown with its default, which is its value in `balanced`, and the values it accepts.\n\n");
+        text.append("\n## Keys\n\nEach key appears with its default (`balanced`) and, unless boolean or free text, its accepted values. ");
+        text.append("The cost is in italics.\n\n");
         for (final ConfigKey key : ConfigKeys.all()) {
-            final String value = profiles.get(0).text(key);
-            final String allowed = key.allowed().replace("|", ", ").replace("0 = off", "0=off").replace("a text", "text");
-            text.append("* **`").append(key.name()).append('=').append(value).append("`** (").append(allowed).append(")<br>\n  ").append(key.doc());
-            text.append("None.".equals(key.cost()) ? "" : "<br>\n  *Cost:* " + key.cost()).append('\n');
+            final String allowed = key.allowed().replace(" to ", "\u2013").replace("0 = off", "0=off").replace("a power", "power");
+            text.append("* **`").append(key.name()).append('=').append(balanced.text(key)).append("`**");
+            text.append(List.of("true|false", "a text").contains(allowed) ? "" : " (" + allowed.replace('|', '/') + ")");
+            text.append("<br>\n  ").append(key.doc()).append("None.".equals(key.cost()) ? "" : "<br>\n  *" + key.cost() + "*").append('\n');
         }
         return text.append('\n').toString();
     }
