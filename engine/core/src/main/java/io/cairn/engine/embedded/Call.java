@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.KeyValueReplies;
+import org.agrona.DirectBuffer;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -94,11 +95,15 @@ final class Call<T> {
     }
 
     boolean isBlocking() {
-        return onDone == null;
+        return onDone == null && kind != Kind.OPEN_SESSION;
     }
 
     /** @return the result of {@link Request#send}; UNKNOWN, with nothing sent, if the caller has left. */
     long encode(final CallWindow window) {
+        if (encoded != null) {
+            final DirectBuffer copy = window.wrap(0, encoded).buffer();
+            return kind.isQuery() ? window.client().query(copy, 0, encoded.length) : window.client().command(copy, 0, encoded.length);
+        }
         // Set before the check, as in abandon(): one of the two threads sees the other's flag.
         isEncoding = true;
         try {

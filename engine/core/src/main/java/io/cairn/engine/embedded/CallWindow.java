@@ -42,15 +42,14 @@ final class CallWindow implements ReplyHandler {
         NONE, OPENING, OPEN
     }
 
-    private final Outlined<Call<?>> encoder = (call, unused) -> encode(call);
+    private final Outlined<Call<?>> encoder = (call, direct) -> encode(call, direct != 0);
     private final EmbeddedClient client;
-    private final long sessionTimeoutMs;
     private final Call<?>[] inFlight;
     private final KeyValueReplies replies = new KeyValueReplies();
     private final ScanRange range = new ScanRange();
     private final Bytes[] bytes = {new Bytes(), new Bytes(), new Bytes(), new Bytes()};
     private final UnsafeBuffer[] buffers = {new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY)};
-    private final Call<?> sessionOpening = new Call<>(Call.Kind.OPEN_SESSION, null, null, null);
+    private final Call<?> sessionOpening;
     /** These three never grow: they hold calls that were in flight, and no new call is sent while they hold any. */
     private final Deque<Call<?>> notExecuted;
     private final Deque<Call<?>> commandRetries;
@@ -64,7 +63,8 @@ final class CallWindow implements ReplyHandler {
 
     CallWindow(final EmbeddedClient client, final long sessionTimeoutNs) {
         this.client = client;
-        sessionTimeoutMs = TimeUnit.NANOSECONDS.toMillis(sessionTimeoutNs);
+        final long timeoutMs = TimeUnit.NANOSECONDS.toMillis(sessionTimeoutNs);
+        sessionOpening = new Call<>(Call.Kind.OPEN_SESSION, out -> client.openSession(timeoutMs, Limits.SESSION_WINDOW_MAX, EMPTY), null, null);
         inFlight = new Call<?>[client.inFlightMax()];
         notExecuted = new ArrayDeque<>(inFlight.length);
         commandRetries = new ArrayDeque<>(inFlight.length);
@@ -99,27 +99,21 @@ final class CallWindow implements ReplyHandler {
         if (isRecovering && commandsInFlight == 0) {
             retryCommands();
         }
-        while (!queryRetries.isEmpty() && !isRecovering && client.inFlight() == 0 && send(queryRetries.peekFirst())) {
+        while (!queryRetries.isEmpty() && !isRecovering && client.inFlight() == 0 && send(queryRetries.peekFirst(), false)) {
             queryRetries.removeFirst();
         }
     }
 
-    /** @return false if the call must wait; true if it was sent or has failed. */
-    boolean offer(final Call<?> call) {
-        return !hasRetries() && send(call);
-    }
-
-    /** As {@link #offer}, on the thread of a blocking command's caller, who runs the engine for it at once if nothing else is in flight. */
-    boolean offerDirectly(final Call<?> call) {
-        client.direct(true);
-        try {
-            final boolean isTaken = offer(call);
-            client.direct(false);
+    /**
+     * @param isDirect true if this thread is the caller of a blocking command, and may run the engine for it when nothing else is in flight.
+     * @return false if the call must wait; true if it was sent or has failed.
+     */
+    boolean offer(final Call<?> call, final boolean isDirect) {
+        final boolean isTaken = !hasRetries() && send(call, isDirect);
+        if (isDirect) {
             client.readDirectReply(this);
-            return isTaken;
-        } finally {
-            client.direct(false);
         }
+        return isTaken;
     }
 
     boolean hasRetries() {
@@ -139,7 +133,7 @@ final class CallWindow implements ReplyHandler {
         }
         while (!commandRetries.isEmpty()) {
             final Call<?> call = commandRetries.peekFirst();
-            if (call.attempts >= PIPELINED_ATTEMPTS_MAX && commandsInFlight > 0 || !send(call)) {
+            if (call.attempts >= PIPELINED_ATTEMPTS_MAX && commandsInFlight > 0 || !send(call, false)) {
                 return;
             }
             commandRetries.removeFirst();
@@ -147,10 +141,10 @@ final class CallWindow implements ReplyHandler {
         isRecovering = false;
     }
 
-    private boolean send(final Call<?> call) {
+    private boolean send(final Call<?> call, final boolean isDirect) {
         final long correlationId;
         try {
-            correlationId = Outlined.call(encoder, call, 0);
+            correlationId = Outlined.call(encoder, call, isDirect ? 1 : 0);
         } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             call.fail(ex);
             wakeLater(call);
@@ -183,7 +177,7 @@ final class CallWindow implements ReplyHandler {
         }
     }
 
-    private long encode(final Call<?> call) {
+    private long encode(final Call<?> call, final boolean isDirect) {
         if (call.kind == Call.Kind.COMMAND && sessionState != SessionState.OPEN) {
             return openSession();
         }
@@ -194,18 +188,7 @@ final class CallWindow implements ReplyHandler {
             // One of them may have to be sent again, and would then be logged after the sync.
             return ReplyStatus.BACK_PRESSURED;
         }
-        client.awaited(call.isBlocking());
-        client.unordered(call.kind == Call.Kind.UNORDERED_QUERY);
-        if (call.encoded != null) {
-            buffers[0].wrap(call.encoded);
-            return call.kind.isQuery() ? client.query(buffers[0], 0, call.encoded.length) : client.command(buffers[0], 0, call.encoded.length);
-        }
-        client.copyTo(call.isBlocking() ? null : call);
-        try {
-            return call.encode(this);
-        } finally {
-            client.copyTo(null);
-        }
+        return client.send(call, this, isDirect);
     }
 
     /** @return BACK_PRESSURED while the session is being opened, or why it cannot be. */
@@ -214,8 +197,7 @@ final class CallWindow implements ReplyHandler {
             return sessionFailure;
         }
         if (sessionState == SessionState.NONE) {
-            client.awaited(false);
-            final long correlationId = client.openSession(sessionTimeoutMs, Limits.SESSION_WINDOW_MAX, EMPTY);
+            final long correlationId = client.send(sessionOpening, this, false);
             if (correlationId < 0) {
                 return correlationId;
             }

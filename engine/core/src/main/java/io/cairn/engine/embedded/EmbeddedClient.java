@@ -306,9 +306,23 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return request(IngressDescriptor.QUERY, queryFlags, query, offset, length);
     }
 
-    /** @param call gets a copy of the next command or query, before it is sent; null for no copy. */
-    void copyTo(final Call<?> call) {
-        copyTarget = call;
+    /**
+     * Sends a call of a store. The call's request invokes one of this client's public methods, and the options set here last for that method only.
+     *
+     * @param mayRunDirectly true if a single-key command may run as a {@link DirectCommand}. {@link #readDirectReply} must then follow.
+     */
+    long send(final Call<?> call, final CallWindow window, final boolean mayRunDirectly) {
+        isAwaited = call.isBlocking();
+        isDirect = mayRunDirectly;
+        queryFlags = call.kind == Call.Kind.UNORDERED_QUERY ? IngressDescriptor.FLAG_UNORDERED : NO_FLAGS;
+        copyTarget = isAwaited || call.encoded != null ? null : call;
+        try {
+            return call.encode(window);
+        } finally {
+            isDirect = false;
+            queryFlags = NO_FLAGS;
+            copyTarget = null;
+        }
     }
 
     private void copy(final DirectBuffer request, final int offset, final int length) {
@@ -416,30 +430,11 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return correlationId;
     }
 
-    /** @param value true if the next command may be run as a {@link DirectCommand}. {@link #readDirectReply} must follow it. */
-    void direct(final boolean value) {
-        isDirect = value;
-    }
-
     void readDirectReply(final ReplyHandler replyHandler) {
         final DirectCommand direct = channel.direct();
         if (direct.takeReply() && settle(direct.correlationId(), direct.status(), direct.replyIndex())) {
             replyHandler.onReply(direct.correlationId(), direct.status(), direct.replyIndex(), scratch, 0, 0);
         }
-    }
-
-    /**
-     * Whether the caller is about to wait for the answers to what it asks next, with {@link #lend()}: then no thread of the engine is woken for it.
-     *
-     * @param value true then.
-     */
-    void awaited(final boolean value) {
-        isAwaited = value;
-    }
-
-    /** @param value true if the next queries need not see this client's unanswered commands. */
-    void unordered(final boolean value) {
-        queryFlags = value ? IngressDescriptor.FLAG_UNORDERED : NO_FLAGS;
     }
 
     /** @return true if waiting callers do the engine's work. */

@@ -96,12 +96,8 @@ final class StoreCalls {
             return closed();
         }
         try {
-            connection.submit(call);
-            return connection.awaitDone(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
+            return connection.submit(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
         } finally {
-            if (!call.isDone) {
-                call.abandon();
-            }
             openCalls.getAndDecrement();
         }
     }
@@ -139,14 +135,7 @@ final class StoreCalls {
             return closed();
         }
         asyncCommands.addAndGet(kind == Call.Kind.COMMAND ? 1 : 0);
-        try {
-            connection.submit(call);
-            connection.awaitSent(call);
-        } finally {
-            if (!call.isSent && !call.isDone) {
-                call.abandon();
-            }
-        }
+        connection.submit(call);
         return result.future;
     }
 

@@ -94,9 +94,21 @@ final class StoreConnection {
         return !areRepliesSlow && client.runsEngine() && client.channel().direct() != null && StackGuard.isEnoughForDirect(submittedCount++);
     }
 
-    /** The call is sent, queued or failed afterwards, even if the heap is full. */
-    void submit(final Call<?> call) {
-        Outlined.call(submission, call, 0);
+    /**
+     * Submits a call and waits until it is done or, if it is asynchronous, until it is sent. The request no longer reads the caller's arrays once
+     * this method has returned or thrown.
+     *
+     * @return false if the thread was interrupted while it waited. The call may still take effect, and the interrupt status stays set.
+     */
+    boolean submit(final Call<?> call) {
+        try {
+            Outlined.call(submission, call, 0);
+            return await(call);
+        } finally {
+            if (!call.isDone && (call.isBlocking() || !call.isSent)) {
+                call.abandon();
+            }
+        }
     }
 
     private long admit(final Call<?> call) {
@@ -161,11 +173,11 @@ final class StoreConnection {
         window.receive();
         Call<?> next = queued.peek();
         // A call stays in the queue if a round ends between sending and removing it.
-        while (next != null && (next.isSent || next.isDone || window.offer(next))) {
+        while (next != null && (next.isSent || next.isDone || window.offer(next, false))) {
             queued.remove();
             next = queued.peek();
         }
-        if (own != null && (next != null || !(own.isDirect ? window.offerDirectly(own) : window.offer(own)))) {
+        if (own != null && (next != null || !window.offer(own, own.isDirect))) {
             enqueue(own);
             next = own;
         }
@@ -211,29 +223,28 @@ final class StoreConnection {
         }
     }
 
-    /** Waits until the request is encoded, which a full window delays. An interrupt is kept for later. */
-    void awaitSent(final Call<?> call) {
+    /** An interrupt ends the wait only after the call is sent, which a full window delays. */
+    private boolean await(final Call<?> call) {
+        final boolean isCounted = isCounted(call);
+        if (isCounted) {
+            blocked.enter();
+        }
         boolean isInterrupted = false;
-        int idleCount = 0;
-        while (!call.isSent && !call.isDone) {
-            isInterrupted |= Thread.interrupted();
-            idleCount = (int)Outlined.call(idling, call, idleCount);
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    /** @return false if the thread was interrupted first; the call was sent then, and the caller must abandon it. */
-    boolean awaitDone(final Call<?> call) {
-        if (!isCounted(call)) {
-            return idleUntilDone(call);
-        }
-        blocked.enter();
         try {
-            return idleUntilDone(call);
+            int idleCount = 0;
+            while (!call.isDone) {
+                isInterrupted |= Thread.interrupted();
+                if (call.isSent && (isInterrupted || !call.isBlocking())) {
+                    break;
+                }
+                idleCount = (int)Outlined.call(idling, call, idleCount);
+            }
+            return !isInterrupted;
         } finally {
-            if (blocked.leave(client.inFlight())) {
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+            if (isCounted && blocked.leave(client.inFlight()) || isInterrupted && call.isBlocking()) {
                 client.wakeEngine();
             }
         }
@@ -241,19 +252,6 @@ final class StoreConnection {
 
     private boolean isCounted(final Call<?> call) {
         return blocked != null && call.kind == Call.Kind.COMMAND && call.isBlocking();
-    }
-
-    private boolean idleUntilDone(final Call<?> call) {
-        int idleCount = 0;
-        while (!call.isDone) {
-            if (Thread.currentThread().isInterrupted()) {
-                awaitSent(call);
-                client.wakeEngine();
-                return false;
-            }
-            idleCount = (int)Outlined.call(idling, call, idleCount);
-        }
-        return true;
     }
 
     private int idle(final Call<?> call, final int idleCount) {
@@ -321,7 +319,6 @@ final class StoreConnection {
             Call.Kind.CLOSE_SESSION, to -> client.closeSession(client.session().sessionId()), (status, index, answer) -> null, null);
         requireStack();
         submit(call);
-        awaitDone(call);
     }
 
     /** Releases the client as soon as nothing is in flight. Later calls fail with {@code CLOSED}. */
