@@ -44,10 +44,10 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * A directory with backups of one node or cluster, and the way to restore them. It holds snapshots, full and incremental, and log entries after them.
- * A backup that succeeds is durable, and every byte that restoring it needs has been verified.
+ * Creates and restores backups of one node or cluster. A backup directory holds full and incremental snapshots, and the log entries after them. When
+ * a backup succeeds, it is durable and every byte needed to restore it has been verified.
  *
- * <p>One thread at a time; a second process that writes the same directory is refused.
+ * <p>Not thread-safe. Only one process at a time may write to a backup directory; a second one is refused.
  */
 public final class Backup {
     private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(30);
@@ -59,15 +59,15 @@ public final class Backup {
     private int retain;
     private boolean includesLog;
     private boolean isStaleAllowed;
-    /** Null for the clock of the node that is backed up, or the system's. */
+    /** Null to use the clock of the node being backed up, or the system clock. */
     private EpochClock clock;
     private LongSupplier historyIds = History::draw;
     private Report report;
 
     /**
-     * Nothing happens yet.
+     * Creates a handle for a backup directory, without accessing any file.
      *
-     * @param directory with copies, or where the first one goes.
+     * @param directory an existing backup directory, or the place for a new one.
      */
     public Backup(final Path directory) {
         this(new MappedStorageIo(), directory);
@@ -79,10 +79,9 @@ public final class Backup {
     }
 
     /**
-     * Spares the disk and the processor for a node that runs.
+     * Limits the read rate, to leave disk bandwidth and CPU for a running node.
      *
-     * @param value bytes that are read per second; 0 for no limit, which is the default.
-     * @return this.
+     * @param value the limit in bytes per second; 0, the default, means no limit.
      */
     public Backup rateBytesPerSecond(final long value) {
         bytesPerSecond = value;
@@ -90,10 +89,10 @@ public final class Backup {
     }
 
     /**
-     * Removes older snapshots, and the log before the oldest that is kept, after each backup. Copies of an earlier history are never removed.
+     * Sets how many snapshots to keep. After each backup, older snapshots and the log before the oldest retained one are deleted. Snapshots of an
+     * earlier history are never deleted.
      *
-     * @param count of copies to keep, at least 2; 0, the default, keeps all.
-     * @return this.
+     * @param count at least 2; 0, the default, keeps all snapshots.
      */
     public Backup retain(final int count) {
         if (count < 0 || count == 1) {
@@ -103,23 +102,15 @@ public final class Backup {
         return this;
     }
 
-    /**
-     * Somebody watches.
-     *
-     * @param value told of every piece that is copied.
-     * @return this.
-     */
+    /** Sets a listener that is called after each chunk is copied. */
     public Backup progress(final SnapshotCopy.Progress value) {
         progress = value;
         return this;
     }
 
     /**
-     * Also copies the log since the previous backup, so that a restore can stop at any entry. Entries that the source no longer has are reported in
-     * {@link Report#gaps()}.
-     *
-     * @param value false by default.
-     * @return this.
+     * Sets whether to also copy the log since the previous backup, which allows a point-in-time restore to any entry. The default is false. Entries
+     * that the source has already compacted are reported in {@link Report#gaps()}.
      */
     public Backup includeLog(final boolean value) {
         includesLog = value;
@@ -127,37 +118,35 @@ public final class Backup {
     }
 
     /**
-     * Accepts a source that may lack acknowledged writes: a member without a quorum, or a data directory whose log cannot be read.
-     *
-     * @param value false by default.
-     * @return this.
+     * Sets whether to accept a source that may lack acknowledged writes: a member without a quorum, or a data directory whose log cannot be read. The
+     * default is false.
      */
     public Backup allowStale(final boolean value) {
         isStaleAllowed = value;
         return this;
     }
 
-    /** For simulations. */
+    /** Replaces the wall clock, for simulation. */
     Backup clock(final EpochClock value) {
         clock = value;
         return this;
     }
 
-    /** For simulations. */
+    /** Replaces the source of random history ids, for simulation. */
     Backup historyIds(final LongSupplier value) {
         historyIds = value;
         return this;
     }
 
     /**
-     * Copies the newest snapshot of a running or stopped node, and the log after it. The directory of a cluster member gives what that member has,
-     * and a snapshot directory outside any data directory gives only the snapshot; {@link Report#isCurrent()} is false for both.
+     * Copies the newest snapshot of a running or stopped node, and the log after it. A cluster member's directory yields only the entries that this
+     * member has. A snapshot directory outside a data directory yields only the snapshot. In both cases {@link Report#isCurrent()} is false.
      *
-     * @param source a data directory, or the directory of its snapshots.
-     * @return the newest snapshot, and how many bytes were written.
-     * @throws io.cairn.snapshot.SnapshotException if there is no snapshot, it is damaged, or the directory has copies of another node.
-     * @throws EngineException                     if the log cannot be read, or the directory has copies of another history.
-     * @throws io.cairn.wal.io.StorageException    if the disk fails; earlier copies stay intact.
+     * @param source a data directory or a snapshot directory.
+     * @return the newest snapshot and the number of bytes written.
+     * @throws io.cairn.snapshot.SnapshotException if there is no snapshot, the snapshot is damaged, or the backup directory belongs to another node.
+     * @throws EngineException if the log cannot be read, or the backup directory belongs to another history.
+     * @throws io.cairn.wal.io.StorageException if the disk fails; earlier backups stay intact.
      */
     public SnapshotCopy.Result take(final Path source) {
         final Path absolute = source.toAbsolutePath().normalize();
@@ -178,11 +167,9 @@ public final class Backup {
     }
 
     /**
-     * As {@link #take(Path)}, for a node that keeps its snapshots elsewhere.
+     * Like {@link #take(Path)}, for a node whose snapshots are outside its data directory.
      *
-     * @param dataDirectory of the node.
-     * @param snapshots     its {@code snapshot.dir}.
-     * @return the newest snapshot, and how many bytes were written.
+     * @param snapshots the node's {@code snapshot.dir}.
      */
     public SnapshotCopy.Result take(final Path dataDirectory, final Path snapshots) {
         checkDistinct(snapshots);
@@ -192,18 +179,20 @@ public final class Backup {
     }
 
     /**
-     * Backs up a cluster over the network. The backup has every write that was acknowledged before this call: a member confirms that with a quorum,
-     * takes a snapshot and sends it. Successive backups may come from different members.
+     * Backs up a cluster over the network. The backup includes every write acknowledged before this call: a member confirms with a quorum that it is
+     * up to date, takes a snapshot and sends it. Successive backups may come from different members.
      *
-     * @param client of the cluster.
-     * @return the newest snapshot, and how many bytes were written.
-     * @throws KeyValueException if no current member answers within the client's timeout, or the one that was read is lost.
+     * @return the newest snapshot and the number of bytes written.
+     * @throws KeyValueException if no up-to-date member responds within the client's timeout, or the connection to that member is lost.
      */
     public SnapshotCopy.Result take(final CairnClient client) {
         return take(client::backupSession, () -> readIndex(client), NodeSource::park);
     }
 
-    /** Members of the previous release do not confirm that they are current, so for them the client gets a read index and demands it. */
+    /**
+     * Members of the previous release do not confirm that they are up to date. For those, the client obtains a read index and asks for a state that
+     * includes it.
+     */
     SnapshotCopy.Result take(final Version.Source members, final LongSupplier readIndex, final Runnable pause) {
         final long startMs = nowMs();
         try (MemberSnapshots member = new MemberSnapshots(members.open(isStaleAllowed ? BackupSession.STALE_ALLOWED : 0))) {
@@ -229,7 +218,10 @@ public final class Backup {
         return write(new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, isStaleAllowed ? 0 : startMs, offsetMs));
     }
 
-    /** Any answer of the state machine to a linearizable query carries a read index, even a rejection. The client's timeout bounds the wait. */
+    /**
+     * Obtains a read index by sending a linearizable query. Every reply of the state machine carries one, even a rejection. The client's timeout
+     * bounds the wait.
+     */
     private static long readIndex(final CairnClient client) {
         if (client.readFrom() == ReadFrom.LOCAL) {
             throw new EngineException("a client with ReadFrom.LOCAL cannot confirm that a member of an older release is current; use another client");
@@ -248,12 +240,12 @@ public final class Backup {
         }
     }
 
-    /** For simulations, whose disks take no time. */
+    /** Backs up a node without an I/O budget, for simulation. */
     SnapshotCopy.Result take(final NodeSource node, final Runnable pause) {
         return takeFromNode(node, null, pause);
     }
 
-    /** Backs up a node of this process, on the caller's thread and within the I/O budget of its log. */
+    /** Backs up a node in this process. Runs on the caller's thread and shares the I/O budget of the node's log. */
     SnapshotCopy.Result takeFromNode(final NodeSource node, final IoBudget budget, final Runnable pause) {
         final NodeSettings settings = node.settings();
         final Path snapshots = NodeStorage.snapshotDirectory(settings);
@@ -293,10 +285,9 @@ public final class Backup {
     }
 
     /**
-     * Describes the last successful backup through this object.
+     * Returns the report of the last successful backup taken through this object.
      *
-     * @return the report.
-     * @throws IllegalStateException if there was none.
+     * @throws IllegalStateException if no backup has been taken.
      */
     public Report report() {
         if (report == null) {
@@ -306,9 +297,8 @@ public final class Backup {
     }
 
     /**
-     * Lists the entries that a restore can stop at, from manifests and file headers.
-     *
-     * @return the ranges, oldest first, with gaps between them.
+     * Returns the ranges of entries that are valid restore points, oldest first. There are gaps between the ranges. Reads only manifests and file
+     * headers.
      */
     public List<Range> ranges() {
         return options(null).catalog().spans().stream()
@@ -317,11 +307,11 @@ public final class Backup {
     }
 
     /**
-     * Creates a data directory, which begins a new history. That of a cluster becomes the first member of a new cluster with {@link ClusterRecovery}.
-     * If the restore does not finish, no node opens the directory until it has been repeated.
+     * Restores a backup into a new data directory, which starts a new history. To turn a restored cluster backup into the first member of a new
+     * cluster, use {@link ClusterRecovery}. If a restore is interrupted, no node opens the directory until the restore has been repeated.
      *
-     * @param context with the new directory, and the settings that the node will run with; used up by this call.
-     * @param name    of a snapshot, to restore exactly its state; null for the newest snapshot and the log after it.
+     * @param context the new directory and the settings that the node will run with; cannot be reused.
+     * @param name the snapshot whose exact state to restore; null for the newest snapshot plus the log after it.
      * @return the snapshot that was restored.
      * @throws EngineException if the new directory is not empty, or files of the last backup are missing.
      */
@@ -330,36 +320,33 @@ public final class Backup {
     }
 
     /**
-     * As {@link #restore(EngineContext, String)} with no name.
+     * Restores the newest snapshot and the log after it. See {@link #restore(EngineContext, String)}.
      *
-     * @param context with the new directory; used up by this call.
-     * @return what was restored.
+     * @param context names the new directory; cannot be reused.
      */
     public Restored restore(final EngineContext context) {
         return restorePlanned(context, catalog -> catalog.plan(null));
     }
 
     /**
-     * Restores the state as it was after an entry.
+     * Restores the state as of a log index.
      *
-     * @param context with the new directory; used up by this call.
-     * @param name    of the snapshot to start from, if the nearest one is damaged; otherwise null.
-     * @param index   last entry to include.
-     * @return what was restored.
-     * @throws EngineException if the entry is outside {@link #ranges()}; nothing is written then.
+     * @param context names the new directory; cannot be reused.
+     * @param name normally null; names another snapshot to start from if the nearest one is damaged.
+     * @param index the last entry to include.
+     * @throws EngineException if the index is outside {@link #ranges()}; nothing is written in that case.
      */
     public Restored restoreUntil(final EngineContext context, final String name, final long index) {
         return restorePlanned(context, catalog -> catalog.planUntil(name, index));
     }
 
     /**
-     * Restores the state as it was at a time.
+     * Restores the state as of a point in time.
      *
-     * @param context with the new directory; used up by this call.
-     * @param name    of the snapshot to start from, if the nearest one is damaged; otherwise null.
-     * @param time    entries logged at or before it are included.
-     * @return what was restored.
-     * @throws EngineException if the backup does not cover that time; nothing is written then.
+     * @param context names the new directory; cannot be reused.
+     * @param name normally null; names another snapshot to start from if the nearest one is damaged.
+     * @param time entries logged at or before this time are included.
+     * @throws EngineException if the backup does not cover that time; nothing is written in that case.
      */
     public Restored restoreUntil(final EngineContext context, final String name, final Instant time) {
         return restorePlanned(context, catalog -> catalog.planUntil(name, catalog.indexAt(time)));
@@ -385,41 +372,31 @@ public final class Backup {
     /**
      * The outcome of a backup.
      *
-     * @param index     last entry in the backup.
-     * @param time      its log time.
-     * @param isCurrent whether the backup is known to have every write acknowledged before it began.
-     * @param gaps      with {@link Backup#includeLog}: entries since the previous backup that could not be copied.
-     * @param warnings  damage that was found, one line each.
+     * @param index the index of the last entry in the backup.
+     * @param time the log time of that entry.
+     * @param isCurrent true if the backup is known to include every write acknowledged before it began.
+     * @param gaps the entries since the previous backup that could not be copied; only with {@link Backup#includeLog}.
+     * @param warnings one line for each piece of damage found.
      */
     public record Report(long index, Instant time, boolean isCurrent, List<Gap> gaps, List<String> warnings) {
     }
 
     /**
-     * Entries that a restore cannot stop at. Their effects are in the next snapshot.
-     *
-     * @param firstIndex first of them.
-     * @param lastIndex  last of them.
+     * An inclusive range of entries that are missing from the backup's log, and so are not restore points. The next snapshot includes their effects.
      */
     public record Gap(long firstIndex, long lastIndex) {
     }
 
-    /**
-     * Entries that a restore can stop at.
-     *
-     * @param firstIndex first of them.
-     * @param firstTime  its log time.
-     * @param lastIndex  last of them.
-     * @param lastTime   its log time.
-     */
+    /** An inclusive range of entries that are valid restore points, with the log times of its first and last entry. */
     public record Range(long firstIndex, Instant firstTime, long lastIndex, Instant lastTime) {
     }
 
     /**
      * The outcome of a restore.
      *
-     * @param snapshot that it started from.
-     * @param index    last entry in the new data directory.
-     * @param time     its log time.
+     * @param snapshot the snapshot that the restore started from.
+     * @param index the index of the last entry in the new data directory.
+     * @param time the log time of that entry.
      */
     public record Restored(SnapshotManifest snapshot, long index, Instant time) {
     }

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * An embedded engine and its key-value store as one object. Any number of threads may share it.
+ * An embedded engine and its key-value store in one object. Thread-safe.
  *
  * <pre>{@code
  * try (Cairn cairn = Cairn.open(Path.of("data"))) {
@@ -48,25 +48,23 @@ public final class Cairn implements KeyValueStore {
     }
 
     /**
-     * Opens a store with the default profile, in which every write is fsynced before it is acknowledged.
+     * Opens a store with the default profile, which fsyncs every write before acknowledging it. Throws the same exceptions as
+     * {@link StorageEngine#launch}.
      *
-     * @param directory of the data; it is created if it is missing.
-     * @return the store. It throws what {@link StorageEngine#launch} throws.
+     * @param directory the data directory; created if missing.
      */
     public static Cairn open(final Path directory) {
         return open(new EngineContext().dataDirectory(directory));
     }
 
-    /** As {@link #open(Path)}, with any profile and settings, or as a member of a cluster. */
+    /** Opens a store with the given profile and settings, as a single node or as a cluster member. */
     public static Cairn open(final EngineContext context) {
         return launch(context, null);
     }
 
     /**
-     * Opens an empty store for a test: the ordinary engine with small files and without fsync, in a new directory below {@code java.io.tmpdir}.
-     * System properties that name directories or a port do not apply to it.
-     *
-     * @return the store. Closing it deletes the directory.
+     * Opens an empty store for tests, in a new directory under {@code java.io.tmpdir} that is deleted on close. It runs the normal engine with small
+     * files and without fsync, and ignores system properties that set directories or a port.
      */
     public static Cairn temporary() {
         final Path directory;
@@ -102,7 +100,7 @@ public final class Cairn implements KeyValueStore {
         return temporaryDirectory;
     }
 
-    /** @return the engine, for backups, change streams and status. It is closed with this object. */
+    /** Returns the underlying engine, for backups, change streams and status. Closing this object closes the engine. */
     public StorageEngine engine() {
         return engine;
     }
@@ -242,7 +240,7 @@ public final class Cairn implements KeyValueStore {
         return store.await(future);
     }
 
-    /** Waits for the requests in flight, and closes the engine. In a {@link EngineContext#failureHandler}, close only {@link #engine()}. */
+    /** Waits for requests in flight, then closes the engine. From a {@link EngineContext#failureHandler}, close only {@link #engine()}. */
     @Override
     public void close() {
         CloseHelper.closeAll(store, engine, () -> delete(temporaryDirectory));

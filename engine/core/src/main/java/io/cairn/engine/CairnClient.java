@@ -41,7 +41,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * A client of a cluster in other processes. It offers what an embedded engine offers, by the same interfaces, wherever the leader is:
+ * A client of a remote cluster. It provides the same interfaces as an embedded engine:
  *
  * <pre>{@code
  * try (CairnClient client = CairnClient.connect(new CairnClientContext().cluster("10.0.0.1:9000,10.0.0.2:9000,10.0.0.3:9000"));
@@ -50,12 +50,12 @@ import java.util.function.Supplier;
  * }
  * }</pre>
  *
- * <p>It finds the leader, follows redirects, and retries until {@link CairnClientContext#timeout}: across the loss of a minority of the members,
- * elections, and a restart of the whole cluster. Commands of stores, machine clients and session clients still take effect exactly once. A request
- * whose outcome is not known in time is answered {@link ReplyStatus#UNKNOWN}; one that no member accepted is answered {@link
- * ReplyStatus#UNAVAILABLE}.
+ * <p>The client finds the leader, follows redirects, and retries each request until {@link CairnClientContext#timeout} expires. Requests therefore
+ * survive elections, the loss of a minority of members and a restart of the whole cluster. Commands sent through stores, machine clients and session
+ * clients take effect exactly once despite the retries. On timeout, a request fails with {@link ReplyStatus#UNAVAILABLE} if no member accepted it,
+ * and with {@link ReplyStatus#UNKNOWN} if it may have taken effect.
  *
- * <p>Threads: any thread may create clients; each documents its own thread safety. In invoker mode one thread does everything.
+ * <p>Any thread may create stores and clients; each documents its own thread safety. In invoker mode a single thread must do everything.
  */
 public final class CairnClient implements AutoCloseable {
     private static final long WAIT_NS = 50_000;
@@ -64,7 +64,7 @@ public final class CairnClient implements AutoCloseable {
     private static final long PROBE_NS = 4_000_000_000L;
 
     private final RemoteSettings settings;
-    /** Null where a driver runs already. */
+    /** Null if the media driver is external. */
     private final DriverDirectory driverDirectory;
     private final RemoteAgent agent;
     private final AgentRunner runner;
@@ -109,7 +109,7 @@ public final class CairnClient implements AutoCloseable {
         return thread;
     }
 
-    /** An {@link Error} ends the runner without closing its agent, and every call in flight would wait forever. */
+    /** Closes the agent after an {@link Error}. The runner exits without doing so, which would leave calls in flight waiting forever. */
     private void run(final Runnable task) {
         try {
             task.run();
@@ -127,10 +127,9 @@ public final class CairnClient implements AutoCloseable {
     /**
      * Connects to the cluster and waits until a member accepts this client.
      *
-     * @param context connection settings; cannot be reused.
-     * @return the client.
-     * @throws EngineException when none answers in time, or one rejects the client permanently: a wrong secret, another cluster; or when the
-     *                         endpoints belong to different clusters.
+     * @param context the connection settings; cannot be reused.
+     * @throws EngineException if no member responds in time, a member rejects the client permanently (wrong secret or cluster id), or the endpoints
+     *     belong to different clusters.
      */
     public static CairnClient connect(final CairnClientContext context) {
         LibraryVersions.check(true);
@@ -146,10 +145,9 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * As {@link #connect}, without waiting for a member: for tools that report which members are reachable.
+     * Creates a client without waiting for a member to accept it. Intended for tools that report which members are reachable.
      *
-     * @param context connection settings; cannot be reused.
-     * @return the client.
+     * @param context the connection settings; cannot be reused.
      */
     public static CairnClient unconnected(final CairnClientContext context) {
         LibraryVersions.check(true);
@@ -160,10 +158,9 @@ public final class CairnClient implements AutoCloseable {
     /**
      * Sends an administrative request to one member.
      *
-     * @param memberEndpoint HOST:PORT of the member; its number over shared memory.
-     * @param request        what.
-     * @param patience       how long it may take.
-     * @return completes with the answer, or with an {@link EngineException}.
+     * @param memberEndpoint the member's HOST:PORT, or its id when using shared memory.
+     * @param patience the timeout of the request.
+     * @return a future that completes with the reply, or fails with an {@link EngineException}.
      */
     public CompletableFuture<AdminReply> administer(final String memberEndpoint, final AdminRequest request, final Duration patience) {
         return relay(agent.ask(memberEndpoint, ClientMessage.TO_ENGINE, AdminCodec.encode(request), patience.toNanos()).thenApply(bytes -> {
@@ -175,12 +172,12 @@ public final class CairnClient implements AutoCloseable {
         }));
     }
 
-    /** Application callbacks must not run on the thread that carries every request of this client. */
+    /** Moves the future's callbacks off the client's network thread, where application code would delay every request. */
     private <T> CompletableFuture<T> relay(final CompletableFuture<T> future) {
         return isInvoker ? future : stores.callbacks().relay(future);
     }
 
-    /** @return a state that a member has pinned, and that includes the given entry. */
+    /** Asks a member to pin a state that includes the entry at {@code leastIndex}. */
     Version version(final long leastIndex) {
         return agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::doWork);
     }
@@ -202,7 +199,7 @@ public final class CairnClient implements AutoCloseable {
             if (agent.refusal() != null) {
                 throw new EngineException(agent.refusal());
             }
-            // A member that gave a reason may fall silent when it is asked again and again.
+            // Keep an earlier explicit reason: a member may stop responding to repeated attempts.
             if (explanation.isEmpty() || !result.explanation().endsWith(RemoteAgent.SILENCE)) {
                 explanation = result.explanation();
             }
@@ -212,7 +209,7 @@ public final class CairnClient implements AutoCloseable {
             "no member of the cluster lets this client in (the last one tried: " + explanation + "): start the members, or name others");
     }
 
-    /** Each try takes room at the member for some seconds. */
+    /** Backs off between connection attempts, because each attempt occupies a slot on the member for several seconds. */
     private void pause() {
         final long startNs = System.nanoTime();
         while (System.nanoTime() - startNs < ROUND_PAUSE_NS) {
@@ -237,9 +234,8 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * Returns a thread-safe key-value store. Stores are cheap: all stores of a client share one connection and one session.
-     *
-     * @return a store; close it when done.
+     * Returns a thread-safe key-value store, which the caller must close. Stores are cheap: all stores of a client share one connection and one
+     * session.
      */
     public KeyValueStore keyValueStore() {
         requireOpen();
@@ -256,32 +252,26 @@ public final class CairnClient implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns a thread-safe client of a custom state machine.
-     *
-     * @return a client; close it when done.
-     */
+    /** Returns a thread-safe client of a custom state machine, which the caller must close. */
     public MachineClient machineClient() {
         requireOpen();
         return stores.machineClient();
     }
 
     /**
-     * Returns an allocation-free client without a session: a command in flight when a connection was lost may or may not have taken effect, and is
-     * answered {@link ReplyStatus#UNKNOWN}.
-     *
-     * @return a client; one thread at a time.
+     * Returns an allocation-free client without a session, for one thread at a time. A command in flight when the connection is lost may or may not
+     * take effect, and completes with {@link ReplyStatus#UNKNOWN}.
      */
     public AsyncKeyValue newClient() {
         return newLink();
     }
 
     /**
-     * Returns an allocation-free client with a session: commands take effect exactly once and in order, across reconnects and failovers.
+     * Returns an allocation-free client with a session, for one thread at a time. Its commands take effect exactly once and in order, across
+     * reconnects and failovers.
      *
-     * @param name resumes the session of that name where there is one; empty for a session of this client alone.
-     * @return a client; one thread at a time.
-     * @throws KeyValueException when the session cannot be opened.
+     * @param name the name of the session to open or resume; empty for an anonymous session.
+     * @throws KeyValueException if the session cannot be opened.
      */
     public EmbeddedClient newSessionClient(final String name) {
         final EmbeddedClient client = newLink();
@@ -295,23 +285,21 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * Read the committed log as a stream of changes, from any reachable member.
+     * Subscribes to the committed log, which any reachable member may serve. The stream is for one thread at a time.
      *
-     * @param fromIndex first entry wanted, from 1; it may lie ahead of what is committed.
-     * @return a stream; one thread.
+     * @param fromIndex the first index to deliver, at least 1; may be beyond the commit index.
      */
     public ChangeStream subscribe(final long fromIndex) {
         return subscribe(fromIndex, KeyValueChanges.ALL_TABLES, new byte[0]);
     }
 
     /**
-     * As {@link #subscribe(long)}, only commands of the key-value machine that concern some keys, or a table as a whole. A batch comes with all its
-     * operations: {@link KeyValueChanges} with the same table and prefix leaves out the others.
+     * Like {@link #subscribe(long)}, but delivers only key-value commands that affect the given keys or an entire table. A matching batch arrives
+     * with all its operations; use {@link KeyValueChanges} with the same table and prefix to filter them.
      *
-     * @param fromIndex first entry wanted, from 1.
-     * @param tableId   id of a table, or {@link KeyValueChanges#ALL_TABLES}.
-     * @param keyPrefix with which the keys begin; empty for all.
-     * @return a stream; one thread.
+     * @param fromIndex the first index to deliver, at least 1.
+     * @param tableId a table id, or {@link KeyValueChanges#ALL_TABLES}.
+     * @param keyPrefix the prefix to match; empty for all keys.
      */
     public ChangeStream subscribe(final long fromIndex, final int tableId, final byte[] keyPrefix) {
         if (fromIndex < 1) {
@@ -321,7 +309,7 @@ public final class CairnClient implements AutoCloseable {
         return new ChangeStream(agent.watch(fromIndex, tableId, keyPrefix.clone(), this::doWork), stream -> { });
     }
 
-    /** What a backup reads from a member. */
+    /** Opens a session through which a backup reads a member's snapshots and log. */
     Version backupSession(final long leastIndex) {
         return agent.version(VersionRequest.SNAPSHOTS, leastIndex, timeoutNs, this::doWork);
     }
@@ -339,12 +327,10 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request to the application's handler on one member, leader or not (see {@link ClusterContext#adminHandler}).
+     * Sends a request to the application's {@link ClusterContext#adminHandler} on one member, which need not be the leader, and returns the reply.
      *
-     * @param memberEndpoint HOST:PORT of the member; its number over shared memory.
-     * @param request        bytes.
-     * @return the answer.
-     * @throws EngineException when there is none in time, or the member refuses.
+     * @param memberEndpoint the member's HOST:PORT, or its id when using shared memory.
+     * @throws EngineException if the request times out or the member rejects it.
      */
     public byte[] admin(final String memberEndpoint, final byte[] request) {
         final CompletableFuture<byte[]> answer = askApplication(memberEndpoint, request);
@@ -359,13 +345,7 @@ public final class CairnClient implements AutoCloseable {
         }
     }
 
-    /**
-     * As {@link #admin}.
-     *
-     * @param memberEndpoint HOST:PORT of the member; its number over shared memory.
-     * @param request        bytes.
-     * @return completes with the answer, or with an {@link EngineException}.
-     */
+    /** Asynchronous form of {@link #admin}. The future fails with an {@link EngineException} if the request times out or is rejected. */
     public CompletableFuture<byte[]> adminAsync(final String memberEndpoint, final byte[] request) {
         return relay(askApplication(memberEndpoint, request));
     }
@@ -375,11 +355,10 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * The logical digest of the state, as the member that leads has it.
+     * Returns the digest of the leader's state, and the index at which it was computed.
      *
-     * @param includeSystem with sessions and configuration.
-     * @return index and digest.
-     * @throws KeyValueException {@code UNAVAILABLE} when no member that leads answers in time.
+     * @param includeSystem true to include sessions and the cluster configuration.
+     * @throws KeyValueException with {@code UNAVAILABLE} if no leader responds in time.
      */
     public StorageEngine.Digest digest(final boolean includeSystem) {
         final long deadlineNs = System.nanoTime() + timeoutNs;
@@ -407,9 +386,9 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * In invoker mode: do what there is to do, on the caller's thread. Otherwise nothing.
+     * Runs one duty cycle on the calling thread in invoker mode. Does nothing in other modes.
      *
-     * @return amount of work done.
+     * @return the amount of work done.
      */
     public int doWork() {
         if (!isInvoker || !combinerLock.take()) {
@@ -427,32 +406,33 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * The history that log indices belong to. It changes when the cluster is restored or recovered, so store it with any index that you keep.
-     *
-     * @return id of the history that last answered a command or query of this client, before that of the first member reached; 0 if unknown.
+     * Returns the id of the history that log indices refer to, or 0 if it is unknown. The id changes when the cluster is restored or recovered, so
+     * store it with any index that you keep. It comes from the latest reply to a command or query or, before any reply, from the first member
+     * reached.
      */
     public long historyId() {
         return agent.historyId();
     }
 
-    /** @return true until the client is closed, or has stopped after an {@link Error}. */
+    /** Returns true until the client is closed or stops after an {@link Error}. */
     public boolean isOpen() {
         return !closed && !agent.isClosed();
     }
 
-    /** @return why a member rejected this client permanently (a wrong secret, another cluster) after it was connected once, or null. */
+    /** Returns why a member permanently rejected this client after it had connected (wrong secret or cluster id), or null if none did. */
     public String refusal() {
         return agent.refusal();
     }
 
-    /** @return the last error of the media driver or of Aeron's client, or null. Only an {@link Error} ends this client. */
+    /** Returns the last error of the media driver or the Aeron client, or null. Only an {@link Error} stops this client. */
     public Throwable lastError() {
         return lastError;
     }
 
     /**
-     * Disconnects. Close stores and clients first: requests in flight are answered {@link ReplyStatus#UNKNOWN}. Called during a duty cycle, such as
-     * from a callback of {@link #adminAsync} in invoker mode, it returns at once and another thread closes the client.
+     * Disconnects from the cluster. Close stores and clients first, because requests still in flight complete with {@link ReplyStatus#UNKNOWN}. If
+     * called during a duty cycle, for example from a callback of {@link #adminAsync} in invoker mode, this method returns immediately and another
+     * thread closes the client.
      */
     @Override
     public void close() {

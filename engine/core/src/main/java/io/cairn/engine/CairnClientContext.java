@@ -27,9 +27,8 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 
 /**
- * How a client reaches its cluster. Say at least where: {@link #cluster}, or {@link #sharedMemory}. Then hand it to {@link CairnClient#connect}.
- *
- * <p>Owner: the thread that connects.
+ * Settings for a {@link CairnClient}. Set either {@link #cluster} or {@link #sharedMemory}, then pass the context to {@link CairnClient#connect}. Not
+ * thread-safe.
  */
 public final class CairnClientContext {
     private static final int PORT_MAX = 65_525;
@@ -55,15 +54,16 @@ public final class CairnClientContext {
     private HostAddresses.Lookup hostLookup = InetAddress::getAllByName;
     private IdleStrategy idleStrategy;
 
-    /** The defaults: a thread of its own, an embedded media driver on it, 30 seconds for a request. */
+    /**
+     * Creates a context with the defaults: a dedicated client thread that also runs an embedded media driver, and a request timeout of 30 seconds.
+     */
     public CairnClientContext() {
     }
 
     /**
-     * Where members listen. Some of them suffice: the others are learned from those.
+     * Adds the endpoints of members to connect to. A subset is enough, because the client discovers the other members.
      *
-     * @param endpoints HOST:PORT of each, separated by commas.
-     * @return this.
+     * @param endpoints a comma-separated list of HOST:PORT.
      */
     public CairnClientContext cluster(final String endpoints) {
         for (final String endpoint : endpoints.split(",", -1)) {
@@ -80,11 +80,10 @@ public final class CairnClientContext {
     }
 
     /**
-     * Members are inside a media driver on this machine, and so is the client.
+     * Connects through shared memory to members that all use one media driver on this machine.
      *
-     * @param directory of the driver, which runs already.
-     * @param memberIds of some members.
-     * @return this.
+     * @param directory the directory of that driver, which must be running.
+     * @param memberIds the ids of some or all members.
      */
     public CairnClientContext sharedMemory(final Path directory, final int... memberIds) {
         isSharedMemory = true;
@@ -93,46 +92,30 @@ public final class CairnClientContext {
         return this;
     }
 
-    /**
-     * A media driver that runs already, instead of an embedded one.
-     *
-     * @param directory of the driver.
-     * @return this.
-     */
+    /** Uses the running media driver in the given directory instead of an embedded one. */
     public CairnClientContext aeronDirectory(final Path directory) {
         aeronDirectory = directory;
         return this;
     }
 
-    /**
-     * The cluster that is meant; another is refused.
-     *
-     * @param id of it; 0 for any.
-     * @return this.
-     */
+    /** Sets the expected cluster id; the client refuses to talk to any other cluster. The default, 0, accepts any. */
     public CairnClientContext clusterId(final long id) {
         clusterId = id;
         return this;
     }
 
-    /**
-     * What proves that this client belongs to the cluster, and the cluster to this client.
-     *
-     * @param value for instance {@link SharedSecret}.
-     * @return this.
-     */
+    /** Sets how the client and the cluster authenticate each other, for example with a {@link SharedSecret}. */
     public CairnClientContext authenticator(final Authenticator value) {
         authenticator = value;
         return this;
     }
 
     /**
-     * Use mutual TLS with PEM files. The client then never sends clear text, and needs no secret. It reloads the files when they change.
+     * Enables mutual TLS with PEM files, which are reloaded when they change. The client then never sends clear text, and needs no secret.
      *
-     * @param caFile          the CAs that sign the members' certificates.
-     * @param certificateFile this client's certificate, followed by any intermediate CAs. Its OU is its role: read, write or admin.
-     * @param keyFile         its unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format.
-     * @return this.
+     * @param caFile the CAs that sign the members' certificates.
+     * @param certificateFile this client's certificate, followed by any intermediate CAs. Its OU sets the client's role: read, write or admin.
+     * @param keyFile the unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format.
      */
     public CairnClientContext tls(final Path caFile, final Path certificateFile, final Path keyFile) {
         tls = TlsSettings.ofFiles(caFile, certificateFile, keyFile);
@@ -140,10 +123,9 @@ public final class CairnClientContext {
     }
 
     /**
-     * Use mutual TLS with the application's key and trust managers. Cairn checks host names, roles and expiry, but reloads nothing.
+     * Enables mutual TLS with the application's key and trust managers. Cairn checks host names, roles and expiry, but does not reload certificates.
      *
-     * @param context initialised, with support for TLS 1.3.
-     * @return this.
+     * @param context an initialised context that supports TLS 1.3.
      */
     public CairnClientContext tls(final SSLContext context) {
         tls = TlsSettings.of(context);
@@ -151,11 +133,10 @@ public final class CairnClientContext {
     }
 
     /**
-     * How long a request is tried: to find a leader, over lost connections and elections. After that its outcome is unknown, or, where it was never
-     * taken, it is refused.
+     * Sets how long a request is retried across lost connections and elections. After that it fails with {@code UNAVAILABLE} if no member accepted
+     * it, and otherwise with {@code UNKNOWN}.
      *
-     * @param value at least a millisecond.
-     * @return this.
+     * @param value at least one millisecond; 30 seconds by default.
      */
     public CairnClientContext timeout(final Duration value) {
         timeoutNs = positive(value, "timeout");
@@ -163,11 +144,10 @@ public final class CairnClientContext {
     }
 
     /**
-     * Silence after which a member counts as gone. Members speak five times a second. A new leader is followed without waiting for this.
-     * A client that only reads tries another member after a fifth of it, 400 ms at least.
+     * Sets how long a member may be silent before the client considers it lost. Members send five heartbeats per second. The client follows a new
+     * leader without waiting for this timeout. A read-only client tries another member after a fifth of it, but at least 400 ms.
      *
-     * @param value at least a second, at best.
-     * @return this.
+     * @param value preferably one second or more; 2 seconds by default.
      */
     public CairnClientContext livenessTimeout(final Duration value) {
         livenessNs = positive(value, "liveness timeout");
@@ -175,10 +155,7 @@ public final class CairnClientContext {
     }
 
     /**
-     * Log time after which a session expires whose client is gone; one that lives keeps its session.
-     *
-     * @param value for the sessions of this client.
-     * @return this.
+     * Sets how long, in log time, this client's sessions outlive the client. Sessions are kept alive while the client runs. The default is one hour.
      */
     public CairnClientContext sessionTimeout(final Duration value) {
         sessionTimeoutNs = positive(value, "session timeout");
@@ -193,10 +170,10 @@ public final class CairnClientContext {
     }
 
     /**
-     * Requests that all stores together, and each allocation-free client, may leave unanswered. The member's own limit holds as well.
+     * Sets the maximum number of requests in flight. The limit applies to all stores together, and separately to each allocation-free client. The
+     * member enforces its own limit too.
      *
-     * @param value at least 1.
-     * @return this.
+     * @param value at least 1; 1,024 by default.
      */
     public CairnClientContext inFlightMax(final int value) {
         inFlightMax = value;
@@ -204,10 +181,10 @@ public final class CairnClientContext {
     }
 
     /**
-     * Bytes of the rings that the stores share, and of those of each allocation-free client. An eighth of it is the longest command.
+     * Sets the size of the ring buffers that the stores share, and of those of each allocation-free client. A command may be at most an eighth of
+     * this size.
      *
-     * @param value a power of two.
-     * @return this.
+     * @param value a power of two, in bytes; 16 MiB by default.
      */
     public CairnClientContext bufferLength(final int value) {
         bufferLength = value;
@@ -215,11 +192,10 @@ public final class CairnClientContext {
     }
 
     /**
-     * Bytes of a datagram. Left alone, datagrams are as long as the way to a member takes them: longer on the loopback than elsewhere. Over shared
-     * memory it is not looked at.
+     * Sets the maximum datagram length. By default it follows the network path to the member, so it is larger on loopback. Ignored when using shared
+     * memory.
      *
-     * @param value a multiple of 32, or 0 for what the network takes.
-     * @return this.
+     * @param value a multiple of 32, in bytes; 0 for the default.
      */
     public CairnClientContext mtu(final int value) {
         mtuLength = value;
@@ -227,11 +203,8 @@ public final class CairnClientContext {
     }
 
     /**
-     * Who answers queries. With anything but the leader this client only reads, from the first of the members that lets it in, in the order in which
-     * they were named; should that one be lost, from the next.
-     *
-     * @param value by default the leader.
-     * @return this.
+     * Sets which members serve queries; the default is the leader. Any other choice makes the client read-only. It then uses the first member that
+     * accepts it, in the order of the endpoints, and fails over to the next.
      */
     public CairnClientContext readFrom(final ReadFrom value) {
         readFrom = value;
@@ -239,10 +212,8 @@ public final class CairnClientContext {
     }
 
     /**
-     * No thread: whoever polls, or calls {@link CairnClient#doWork}, does the work. One thread for everything then.
-     *
-     * @param value true for that.
-     * @return this.
+     * Enables invoker mode, in which the client starts no thread. The application does the client's work by polling or by calling
+     * {@link CairnClient#doWork}, and must use a single thread for everything.
      */
     public CairnClientContext invoker(final boolean value) {
         isInvoker = value;
@@ -250,18 +221,17 @@ public final class CairnClientContext {
     }
 
     /**
-     * What the client's thread does when there is nothing to do; by default it sleeps until a request or a datagram comes, or, with
-     * an external media driver, backs off to fifty microseconds.
+     * Sets the idle strategy of the client's thread. By default the thread sleeps until a request or datagram arrives; with an external media driver
+     * it backs off to pauses of 50 microseconds.
      *
-     * @param value of this client alone.
-     * @return this.
+     * @param value a strategy that no other thread uses.
      */
     public CairnClientContext idleStrategy(final IdleStrategy value) {
         idleStrategy = value;
         return this;
     }
 
-    /** Another name server than the machine's. */
+    /** Replaces the system's DNS resolver, for tests. */
     CairnClientContext hostLookup(final HostAddresses.Lookup value) {
         hostLookup = value;
         return this;
@@ -298,7 +268,7 @@ public final class CairnClientContext {
         return aeronDirectory == null ? DriverMode.INVOKER : DriverMode.EXTERNAL;
     }
 
-    /** Null where a driver runs already. */
+    /** Returns the directory of the external media driver, or null if the driver is embedded. */
     Path aeronDirectory() {
         return aeronDirectory;
     }

@@ -9,36 +9,34 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * The committed log as a stream of changes: of an embedded engine read zero-copy from the mapped segments, of a cluster from any member that is
- * there, over failovers and without a gap or a repetition.
+ * Delivers the committed log as a stream of changes. An embedded engine's stream reads the mapped segments without copying. A cluster's stream reads
+ * from any available member, and continues across failovers without gaps or duplicates.
  *
  * <pre>{@code
  * try (ChangeStream stream = engine.subscribe(lastIndexSeen + 1)) {
  *     while (running) {
  *         int passed = stream.poll(handler, 1_000);
  *         if (passed == ChangeStream.COMPACTED) {
- *             // fell behind the released prefix: take the state from a read view, then subscribe behind its index
+ *             // The log was compacted: copy the state from a read view, then subscribe after the view's index.
  *         }
  *     }
  * }
  * }</pre>
  *
- * <p>What comes are the commands as they were logged, in order and each once; {@link KeyValueChanges} makes keys and values of those of the key-value
- * machine. An embedded engine's stream also has those that did not take effect: a condition that did not hold, and within a session a command that
- * was sent again ({@link #sessionId()} and {@link #serial()} tell). They are left out by a member, and for a handler that
- * {@link Handler#wantsEffectsOnly asks for it}. Where the outcome of a command is unknown, such a stream answers {@link #COMPACTED}.
- * To resume after a restart, subscribe from {@link #nextIndex()} and pass {@link #historyId()} to {@link #requireHistory}.
+ * <p>Commands are delivered as they were logged, in order and once each. {@link KeyValueChanges} decodes key-value commands. By default an embedded
+ * engine's stream includes commands that had no effect: those whose condition failed, and retries within a session (see {@link #sessionId()} and
+ * {@link #serial()}). A cluster's stream omits them, and so does an embedded one if the handler {@link Handler#wantsEffectsOnly asks for that}. Such
+ * a filtered stream returns {@link #COMPACTED} if the outcome of a command is unknown. To resume after a restart, subscribe from the saved
+ * {@link #nextIndex()} and pass the saved {@link #historyId()} to {@link #requireHistory}.
  *
- * <p>Owner: one thread at a time. A stream of an embedded engine pins the segment it stands in until {@link #poll} moves it on or {@link #close} ends
- * it, so a reader that stopped keeps one segment from being recycled; otherwise it never holds up the engine. Closing the engine, or the client,
- * closes its streams, and waits for a poll that is under way.
+ * <p>Use a stream from one thread at a time. An embedded stream pins its current segment until {@link #poll} moves past it or the stream is closed. A
+ * stalled reader therefore keeps one segment from being recycled, but never blocks the engine. Closing the engine or client closes its streams, after
+ * waiting for any poll in progress.
  */
 public final class ChangeStream implements AutoCloseable {
-    /**
-     * The next entry is no longer in the log, or its outcome is unknown: read the state again, and subscribe after its index.
-     */
+    /** Poll result: the next entry has been compacted, or its outcome is unknown. Read the state again, then subscribe after its index. */
     public static final int COMPACTED = Changes.COMPACTED;
-    /** The stream, or the engine, was closed. */
+    /** Poll result: the stream or the engine is closed. */
     public static final int CLOSED = Changes.CLOSED;
 
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -55,64 +53,50 @@ public final class ChangeStream implements AutoCloseable {
         this.onClose = onClose;
     }
 
-    /**
-     * Takes changes.
-     */
+    /** Receives the changes of a stream, on the polling thread. */
     @FunctionalInterface
     public interface Handler {
         /**
-         * One committed command.
+         * Called for each committed command.
          *
-         * @param index       of the entry.
-         * @param term        of the entry.
-         * @param timestampMs log time of the entry.
-         * @param command     holds the command of the state machine; valid during the call only.
-         * @param offset      of the command.
-         * @param length      of the command in bytes.
+         * @param timestampMs the log time of the entry.
+         * @param command the buffer that holds the state machine's command; valid only during this call.
          */
         void onChange(long index, long term, long timestampMs, DirectBuffer command, int offset, int length);
 
-        /**
-         * Whether an embedded engine is to leave out the commands that changed nothing, as a member does for its clients.
-         *
-         * @return false unless it is overridden.
-         */
+        /** Returns true if an embedded engine should omit commands that changed nothing, as a cluster's stream always does. False by default. */
         default boolean wantsEffectsOnly() {
             return false;
         }
 
         /**
-         * Whether {@link #onDetails} is to be called; implies {@link #wantsEffectsOnly}. The first poll of a remote stream decides this for good.
-         *
-         * @return false unless it is overridden.
+         * Returns true to receive {@link #onDetails}, which implies {@link #wantsEffectsOnly}. False by default. A remote stream reads this setting
+         * only on its first poll.
          */
         default boolean wantsDetails() {
             return false;
         }
 
         /**
-         * The effects of an entry that its command does not show, such as expired keys; {@link KeyValueChanges} decodes them. {@link #onChange}
-         * follows if the entry has a command that took effect.
+         * Called with the effects of an entry that its command does not show, such as expired keys; {@link KeyValueChanges} decodes them.
+         * {@link #onChange} follows if the entry has a command that took effect.
          *
-         * @param index       of the entry.
-         * @param timestampMs log time of the entry.
-         * @param details     holds {@link io.cairn.fsm.ChangeDetails}; valid until the entry has been passed.
-         * @param offset      of the details.
-         * @param length      of the details in bytes.
+         * @param timestampMs the log time of the entry.
+         * @param details the buffer that holds the {@link io.cairn.fsm.ChangeDetails}; valid until the stream moves past this entry.
          */
         default void onDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
         }
     }
 
     /**
-     * Hand over committed commands, in order. Entries of the protocol are passed over. An exception of the handler ends the call; the entry
-     * it was thrown at counts as not passed and comes again.
+     * Delivers committed commands in order, skipping the engine's internal entries. If the handler throws, the exception propagates and the next poll
+     * delivers the same entry again.
      *
-     * @param to    takes them; it may close the stream.
-     * @param limit most entries to look at.
-     * @return number of entries passed, 0 where there is nothing new, {@link #COMPACTED} or {@link #CLOSED}.
-     * @throws io.cairn.engine.client.EngineException when an entry does not match its checksum, or no member will ever serve this stream.
-     * @throws io.cairn.wal.WalException              when the log is damaged there.
+     * @param to the handler, which may close the stream.
+     * @param limit the maximum number of entries to read.
+     * @return the number of entries consumed, 0 if there are no new ones, {@link #COMPACTED} or {@link #CLOSED}.
+     * @throws io.cairn.engine.client.EngineException if an entry fails its checksum, or the cluster permanently refuses this stream.
+     * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
      */
     public synchronized int poll(final Handler to, final int limit) {
         handler = to;
@@ -120,12 +104,9 @@ public final class ChangeStream implements AutoCloseable {
     }
 
     /**
-     * As {@link #poll(Handler, int)}, but parks while there is nothing new. It does not run an embedded engine in invoker mode.
+     * Like {@link #poll(Handler, int)}, but blocks until there is a new entry. It does not drive an embedded engine that is in invoker mode.
      *
-     * @param to      takes the commands; it may close the stream.
-     * @param limit   most entries to look at.
-     * @param timeout longest wait.
-     * @return as there; 0 after the timeout or if the thread is interrupted, whose flag stays set.
+     * @return the same as the non-blocking form; 0 on timeout or interrupt. The interrupt status stays set.
      */
     public int poll(final Handler to, final int limit, final Duration timeout) {
         final long timeoutNs = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
@@ -145,18 +126,17 @@ public final class ChangeStream implements AutoCloseable {
         }
     }
 
-    /** @return the history that this stream's indices belong to. It may be 0 until the first entry is delivered. */
+    /** Returns the id of the history that this stream's indices refer to. May be 0 until the first entry is delivered. */
     public long historyId() {
         return changes.historyId();
     }
 
     /**
-     * Makes polls throw {@link io.cairn.engine.client.HistoryChangedException} unless the store has this history. A restore starts a new one, in
-     * which a saved index names another entry.
+     * Makes polls throw {@link io.cairn.engine.client.HistoryChangedException} unless the store has the given history. A restore starts a new
+     * history, in which a saved index refers to a different entry.
      *
-     * @param historyId that was saved with the index; 0 for any.
-     * @return this.
-     * @throws IllegalStateException after the first poll.
+     * @param historyId the id that was saved with the index; 0 accepts any history.
+     * @throws IllegalStateException if called after the first poll.
      */
     public synchronized ChangeStream requireHistory(final long historyId) {
         if (handler != null) {
@@ -168,22 +148,25 @@ public final class ChangeStream implements AutoCloseable {
         return this;
     }
 
-    /** @return in the handler: session of the command, or 0 when it was sent outside any. */
+    /** Returns the session id of the command being delivered, or 0 if it has no session. Valid only inside the handler. */
     public long sessionId() {
         return changes.sessionId();
     }
 
-    /** @return in the handler: serial of the command in its session, or 0. Only the first entry of a serial took effect. */
+    /**
+     * Returns the sequence number of the command being delivered within its session, or 0 if it has no session. Valid only inside the handler. If
+     * several entries have the same number, only the first took effect.
+     */
     public long serial() {
         return changes.serial();
     }
 
-    /** @return index of the entry that comes next. */
+    /** Returns the index of the next entry to be delivered. */
     public long nextIndex() {
         return changes.nextIndex();
     }
 
-    /** Ends the stream. Any thread; waits for a poll of another thread. */
+    /** Closes the stream. May be called from any thread, and waits for a poll in progress on another thread. */
     @Override
     public synchronized void close() {
         if (!closed) {

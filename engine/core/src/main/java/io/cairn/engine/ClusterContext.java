@@ -19,7 +19,8 @@ import java.util.function.LongFunction;
 import javax.net.ssl.SSLContext;
 
 /**
- * What makes an embedded node a member of a cluster: who it is, and who the members are at the first start. Later on the log says who they are.
+ * Settings that make an embedded node a cluster member: its id and the initial member list. After the first start, the membership is read from the
+ * log.
  */
 public final class ClusterContext {
     private final Map<Integer, String> members = new TreeMap<>();
@@ -34,25 +35,20 @@ public final class ClusterContext {
     private AdminHandler adminHandler;
     private HostAddresses.Lookup hostLookup = InetAddress::getAllByName;
 
-    /** Nothing is known yet: at least {@link #memberId} and the {@link #member members} must be said. */
+    /** Creates an empty context. {@link #memberId} and the {@link #member members} are required. */
     public ClusterContext() {
     }
 
-    /**
-     * @param id of this node, 0 to 31.
-     * @return this.
-     */
+    /** Sets this node's member id, from 0 to 31. */
     public ClusterContext memberId(final int id) {
         memberId = id;
         return this;
     }
 
     /**
-     * A member of the cluster at its first start; the same list everywhere.
+     * Adds a member to the initial member list, which must be the same on every member.
      *
-     * @param id       of the member.
-     * @param endpoint HOST:PORT, the first of ten UDP ports it may use.
-     * @return this.
+     * @param endpoint the member's HOST:PORT. The member may use ten consecutive UDP ports, starting at PORT.
      */
     public ClusterContext member(final int id, final String endpoint) {
         members.put(id, endpoint);
@@ -60,12 +56,9 @@ public final class ClusterContext {
     }
 
     /**
-     * Whether a blank directory founds the cluster with the other members of the list, once all of them were heard and are blank as well. By
-     * default it does: whoever embeds members gives all of them the same list. A blank directory that is not told to waits until a cluster takes it
-     * up. A directory that belongs to a cluster never founds another.
-     *
-     * @param value true at first.
-     * @return this.
+     * Sets whether a member with an empty directory bootstraps a new cluster; the default is true. It does so once all listed members have responded
+     * and are empty too. If false, an empty member waits to be added to an existing cluster. A directory that already belongs to a cluster never
+     * bootstraps another.
      */
     public ClusterContext bootstrap(final boolean value) {
         bootstrap = value;
@@ -73,10 +66,9 @@ public final class ClusterContext {
     }
 
     /**
-     * All members are inside one media driver and talk through shared memory.
+     * Makes members communicate through the shared memory of one media driver.
      *
-     * @param directory of that driver, which runs already.
-     * @return this.
+     * @param directory the directory of that driver, which must be running.
      */
     public ClusterContext sharedMemory(final Path directory) {
         sharedMemory = true;
@@ -85,11 +77,8 @@ public final class ClusterContext {
     }
 
     /**
-     * Where the media driver keeps its files, on a memory file system at best. Unless it is said: below {@code /dev/shm} where that has room,
-     * otherwise below the data directory.
-     *
-     * @param directory of the driver.
-     * @return this.
+     * Sets the media driver's directory, preferably on a memory file system. The default is under {@code /dev/shm} if that has enough space, and
+     * otherwise under the data directory.
      */
     public ClusterContext aeronDirectory(final Path directory) {
         aeronDirectory = directory;
@@ -97,11 +86,10 @@ public final class ClusterContext {
     }
 
     /**
-     * Another network than Aeron, and chances that can be had again: for tests and simulation.
+     * Replaces Aeron with another transport and makes elections reproducible, for tests and simulation.
      *
-     * @param factory makes the member's transport, given the id of the cluster; the engine closes it.
-     * @param seed    of the member's election timeouts.
-     * @return this.
+     * @param factory creates the member's transport from the cluster id; the engine closes the transport.
+     * @param seed the seed of the member's random election timeouts.
      */
     public ClusterContext transport(final LongFunction<Transport> factory, final long seed) {
         transports = factory;
@@ -110,11 +98,9 @@ public final class ClusterContext {
     }
 
     /**
-     * What clients must know to come in, and, where it is a {@link SharedSecret}, what members prove to each other. Without it everyone comes in,
-     * which is refused for a member that other machines can reach unless {@code cluster.insecure} is set.
-     *
-     * @param value the same secret on every member and with every client, for instance {@link SharedSecret}.
-     * @return this.
+     * Sets how clients are authenticated. A {@link SharedSecret} also authenticates members to each other. Use the same secret on all members and
+     * clients. Without an authenticator or TLS anyone may connect, so a member that other machines can reach refuses to start unless
+     * {@code cluster.insecure} is set.
      */
     public ClusterContext authenticator(final Authenticator value) {
         authenticator = value;
@@ -122,12 +108,12 @@ public final class ClusterContext {
     }
 
     /**
-     * Use mutual TLS with PEM files, which are reloaded when they change. A new cluster then requires TLS and needs no secret; see {@code tls.mode}.
+     * Enables mutual TLS with PEM files, which are reloaded when they change. A new cluster then requires TLS and needs no secret; see
+     * {@code tls.mode}.
      *
-     * @param caFile          the CAs that sign the certificates of members and clients.
+     * @param caFile the CAs that sign the certificates of members and clients.
      * @param certificateFile this member's certificate, followed by any intermediate CAs. It needs {@code OU=member} and the member's host name.
-     * @param keyFile         its unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format.
-     * @return this.
+     * @param keyFile the unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format.
      */
     public ClusterContext tls(final Path caFile, final Path certificateFile, final Path keyFile) {
         tls = TlsSettings.ofFiles(caFile, certificateFile, keyFile);
@@ -135,28 +121,22 @@ public final class ClusterContext {
     }
 
     /**
-     * Use mutual TLS with the application's key and trust managers. Cairn checks host names, roles and expiry, but reloads nothing.
+     * Enables mutual TLS with the application's key and trust managers. Cairn checks host names, roles and expiry, but does not reload certificates.
      *
-     * @param context initialised, with support for TLS 1.3.
-     * @return this.
+     * @param context an initialised context that supports TLS 1.3.
      */
     public ClusterContext tls(final SSLContext context) {
         tls = TlsSettings.of(context);
         return this;
     }
 
-    /**
-     * Who answers what {@link CairnClient#admin} asks of this member.
-     *
-     * @param value called on the Sequencer's thread: it must not block.
-     * @return this.
-     */
+    /** Sets the handler for {@link CairnClient#admin} requests to this member. It runs on the Sequencer's thread and must not block. */
     public ClusterContext adminHandler(final AdminHandler value) {
         adminHandler = value;
         return this;
     }
 
-    /** Another name server than the machine's. */
+    /** Replaces the system's DNS resolver, for tests. */
     ClusterContext hostLookup(final HostAddresses.Lookup value) {
         hostLookup = value;
         return this;
@@ -170,7 +150,7 @@ public final class ClusterContext {
         return authenticator;
     }
 
-    /** Null without certificates. */
+    /** Returns null if no certificates are configured. */
     TlsSettings tlsSettings() {
         return tls;
     }
@@ -183,7 +163,7 @@ public final class ClusterContext {
         return memberId;
     }
 
-    /** Null where the network is Aeron. */
+    /** Returns null if the transport is Aeron. */
     LongFunction<Transport> transports() {
         return transports;
     }
@@ -204,7 +184,7 @@ public final class ClusterContext {
         return aeronDirectory;
     }
 
-    /** The members at the first start. */
+    /** Returns the initial cluster configuration, built from the member list. */
     ClusterConfiguration initial() {
         if (!members.containsKey(memberId)) {
             throw new EngineException("member " + memberId + " is not among the members " + members.keySet() + ": list it, with its endpoint");

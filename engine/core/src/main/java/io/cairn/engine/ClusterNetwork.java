@@ -43,11 +43,9 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * The network of one node, or none where it is alone.
- */
+/** Opens and owns a member's network resources: the media driver, transport, TLS and client gateway. A single node has none of them. */
 final class ClusterNetwork implements AutoCloseable {
-    /** To append an entry and to apply it takes a member about so many times what a byte of a snapshot does. */
+    /** Appending and applying a byte of log costs a member about this many times as much as installing a byte of snapshot. */
     private static final long CATCH_UP_SHARE = 4;
     private static final int PORT_MAX = 65_535;
     private static final Pattern ENDPOINT = Pattern.compile("endpoint=([^|,\\s]+)");
@@ -55,7 +53,7 @@ final class ClusterNetwork implements AutoCloseable {
     private final AeronNetwork network;
     private final DriverDirectory driverDirectory;
     private final MemberSettings member;
-    /** Null without a network. */
+    /** Null unless the transport is Aeron. */
     private final HostAddresses addresses;
     private final MemberTls tls;
 
@@ -72,7 +70,7 @@ final class ClusterNetwork implements AutoCloseable {
         this.member = member;
     }
 
-    /** A cluster of one. */
+    /** Returns the settings of a single node, which runs as a one-member cluster without a network. */
     static ClusterNetwork alone() {
         return new ClusterNetwork(
             null, null, null, MemberTls.off(),
@@ -117,7 +115,7 @@ final class ClusterNetwork implements AutoCloseable {
         if (!tls.isRequired()) {
             requireProtection(cluster, configuration);
         } else if (authenticator instanceof SharedSecret) {
-            // Every version with TLS has MACs, so they stay required if TLS is turned off later.
+            // Every version that supports TLS also supports MACs, so it is safe to keep requiring MACs if TLS is turned off later.
             storage.proofMark().require();
         }
         final PeerAuthenticator guard = tls.isRequired() ? null : MemberSecrets.guard(cluster, authenticator, configuration, storage, isNew);
@@ -163,7 +161,7 @@ final class ClusterNetwork implements AutoCloseable {
         }
     }
 
-    /** What the driver says, without its own words for it. */
+    /** Translates a media driver's error message into one that tells the operator what to do. */
     private static String explained(final String said) {
         final Matcher endpoint = ENDPOINT.matcher(said);
         final String place = endpoint.find() ? endpoint.group(1) : "one of them";
@@ -179,7 +177,7 @@ final class ClusterNetwork implements AutoCloseable {
         return said.replaceFirst("^.*ERROR - ", "").replaceFirst(" \\(at [^:]*\\)", "");
     }
 
-    /** @return HOST:PORT that the member listens on: its entry in the member list, unless {@code cluster.bind} names another. */
+    /** Returns the HOST:PORT to listen on: {@code cluster.bind} if it is set, otherwise this member's entry in the member list. */
     private static String localEndpoint(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         final String advertised = cluster.initial().endpoint(cluster.memberId());
         final String bind = configuration.text(ConfigKeys.CLUSTER_BIND);
@@ -195,7 +193,9 @@ final class ClusterNetwork implements AutoCloseable {
         return local;
     }
 
-    /** Before a file is touched: what cannot work between members, and whoever opens one to the network without a secret must have meant it. */
+    /**
+     * Validates the cluster settings before any file is opened. Refuses to expose an unauthenticated member unless {@code cluster.insecure} is set.
+     */
     static void check(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         if (cluster == null || cluster.transports() != null) {
             return;
@@ -209,13 +209,13 @@ final class ClusterNetwork implements AutoCloseable {
         }
     }
 
-    /** A member that accepts clear text needs a secret, unless only this machine reaches it. */
+    /** Requires a secret for a member that accepts clear text, unless it is reachable only from this machine. */
     private static void requireProtection(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         final String endpoint = localEndpoint(cluster, configuration);
         if (cluster.isSharedMemory() || cluster.authenticator() != null || configuration.bool(ConfigKeys.CLUSTER_INSECURE)) {
             return;
         }
-        // A forwarded address opens a member to other machines even if it is bound to the loopback.
+        // Check the advertised address too: port forwarding can expose a member that is bound to loopback.
         requireLoopback(cluster, Endpoints.host(endpoint));
         requireLoopback(cluster, Endpoints.host(cluster.initial().endpoint(cluster.memberId())));
     }
@@ -269,7 +269,7 @@ final class ClusterNetwork implements AutoCloseable {
         return (clients, counts) -> new ClientGateway(network, settings, clients, counts, errorHandler);
     }
 
-    /** Over a network on which members do not introduce themselves, they are what the list says and nothing else. */
+    /** Builds the member's settings. A transport without a handshake uses the member list as given, with no incarnations or bootstrap. */
     private static MemberSettings newMember(
         final ClusterContext cluster,
         final NodeStorage storage,
@@ -301,21 +301,24 @@ final class ClusterNetwork implements AutoCloseable {
             gateway);
     }
 
-    /** A snapshot of a single node names no cluster; a log of one has no configuration. */
+    /** Returns true if the log has a configuration entry or the snapshot has a cluster id. A single node's directory has neither. */
     private static boolean isOfACluster(final NodeStorage storage) {
         return storage.log().configurationAtOrBelow(storage.log().lastIndex()) > 0 || storage.restoreReport().loaded()
             .map(loaded -> ConfigurationCodec.decode(loaded.manifest().configuration()).clusterId() != 0)
             .orElse(false);
     }
 
-    /** Nor has it begun to take one's log. */
+    /** Returns true if the directory neither belongs to a cluster nor has started to join one. */
     private static boolean isOfNoCluster(final NodeStorage storage, final int id) {
         final byte[] stored = storage.founding().read();
         final ClusterConfiguration founding = stored == null ? null : ConfigurationCodec.decode(stored);
         return (founding == null || founding.clusterId() == 0 && founding.membership().incarnation(id) == 0) && !isOfACluster(storage);
     }
 
-    /** From here on it is known as a member's directory that belongs to no cluster yet, whatever its log has. */
+    /**
+     * Rejects a single node's log unless this member bootstraps a cluster alone. Runs only once: the {@code founding} file then marks the directory
+     * as that of a member without a cluster, whatever its log contains.
+     */
     private static void checkIsFresh(final ClusterContext cluster, final ClusterConfiguration list, final NodeStorage storage) {
         if (storage.log().lastIndex() > 0 && !(isAlone(cluster, list) && cluster.isBootstrap())) {
             throw new EngineException(
@@ -328,7 +331,7 @@ final class ClusterNetwork implements AutoCloseable {
         return list.membership().members() == 1L << cluster.memberId();
     }
 
-    /** One that has begun to take another cluster's log founds none. */
+    /** A member that has started to receive an existing cluster's log must not bootstrap a new cluster. */
     private static Bootstrap newBootstrap(
         final ClusterContext cluster, final ClusterConfiguration list, final NodeStorage storage, final boolean isTakenUp) {
         final boolean mayFound = !isTakenUp && (storage.log().lastIndex() == 0 || isAlone(cluster, list));

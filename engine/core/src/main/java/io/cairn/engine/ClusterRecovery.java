@@ -17,15 +17,16 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The only way out of a majority that is lost for good: one member that is stopped becomes the sole voter of a new cluster, with what its log has.
- * What other members had acknowledged and this one never received is lost; a person has to accept that.
+ * Recovers from the permanent loss of a majority, by making one stopped member the only voter of a new cluster. Writes that other members
+ * acknowledged but this member never received are lost, so an operator must accept the recovery explicitly.
  *
- * <p>The new cluster has another identity and the directory another incarnation: the members that are gone do not hear it should they come back,
- * and it does not hear them. They join again with empty directories.
+ * <p>The new cluster gets a new id and the directory a new incarnation. If the old members come back, they and the new cluster ignore each other.
+ * They must rejoin with empty directories.
  *
- * <p>Crash argument: (1) the incarnation is renewed, (2) a promise of a new term is stored, (3) the configuration entry is logged and forced, (4) the
- * file {@code founding} names the new cluster, so that it is known even where that entry is damaged one day. After a crash before (3) the directory
- * neither votes nor stands, as its configuration names another incarnation, and the recovery is done again; after one before (4) the entry says it.
+ * <p>Crash safety. Recovery (1) renews the incarnation, (2) stores a new term in the hard state, (3) appends and fsyncs the configuration entry, and
+ * (4) writes the new cluster id to the {@code founding} file, in case that entry is damaged later. After a crash before (3), the configuration names
+ * the old incarnation, so the member neither votes nor campaigns, and the recovery must be repeated. After a crash before (4), the entry supplies the
+ * cluster id.
  */
 public final class ClusterRecovery {
     private static final int ATTEMPTS_MAX = 10_000;
@@ -53,12 +54,11 @@ public final class ClusterRecovery {
     }
 
     /**
-     * Look at a directory that nobody runs.
+     * Examines the data directory of a stopped member, in preparation for {@link #accept()}.
      *
-     * @param context  where it is and how its log is laid out; it need not name the state machine. Used up by this call.
-     * @param memberId that it is to have from now on; −1 for the one it had, where the directory knows.
-     * @return what may be done with it.
-     * @throws EngineException when it is no member's, or its log is damaged.
+     * @param context the directory and its log settings; the state machine may be omitted. Cannot be reused.
+     * @param memberId the member's id in the new cluster; −1 to keep the id recorded in the directory.
+     * @throws EngineException if the directory is not a member's, or its log is damaged.
      */
     public static ClusterRecovery examine(final EngineContext context, final int memberId) {
         JvmFlags.check();
@@ -66,7 +66,7 @@ public final class ClusterRecovery {
         return new ClusterRecovery(withStoredMachine(context.cluster(cluster).conclude()), memberId);
     }
 
-    /** A recovery applies no entry, so it needs only the name of a custom machine, which the directory has. */
+    /** Substitutes a placeholder for a custom state machine. Recovery applies no entries, so it needs only the name stored in the directory. */
     private static NodeSettings withStoredMachine(final NodeSettings given) {
         final String name = StoredMachine.nameOf(given.storageIo(), given.dataDirectory(), NodeStorage.snapshotDirectory(given));
         if (name == null || name.equals(given.stateMachineName()) || given.stateMachineSupplier() != NodeSettings.KEY_VALUE_MACHINE) {
@@ -100,7 +100,7 @@ public final class ClusterRecovery {
         return found;
     }
 
-    /** Whether nothing was logged since {@link #accept}: every other member of this cluster will come with an empty directory. */
+    /** Returns true if nothing has been logged since {@link #accept}, which means that all other members will join with empty directories. */
     static boolean isLastStep(final NodeStorage storage, final int id) {
         final WriteAheadLog log = storage.log();
         final byte[] stored = storage.founding().read();
@@ -134,7 +134,7 @@ public final class ClusterRecovery {
         }
     }
 
-    /** @return what will be lost and what will be done, for a person. */
+    /** Describes for the operator what the recovery will do and which writes will be lost. */
     public String loss() {
         final String owner = ownerId == NONE ? "a member" : "member " + ownerId;
         final String renamed = selfId == ownerId ? "" : ", as member " + selfId + ",";
@@ -144,25 +144,21 @@ public final class ClusterRecovery {
                 + "used again: delete them, start the members with empty directories and add them.";
     }
 
-    /** @return the member. */
+    /** Returns the member's id in the new cluster. */
     public int memberId() {
         return selfId;
     }
 
-    /**
-     * Do it.
-     *
-     * @return identity of the new cluster.
-     */
+    /** Performs the recovery and returns the id of the new cluster. */
     public long accept() {
         return accept(History.draw());
     }
 
     /**
-     * As {@link #accept()}, for a simulation that must be repeatable.
+     * Like {@link #accept()}, with a given cluster id so that simulations are reproducible.
      *
-     * @param clusterId of the new cluster and its history: positive, and never used before.
-     * @return the same.
+     * @param clusterId the id of the new cluster and of its history; must be positive and never used before.
+     * @return the given id.
      */
     public long accept(final long clusterId) {
         if (clusterId <= 0 || clusterId == before.clusterId()) {

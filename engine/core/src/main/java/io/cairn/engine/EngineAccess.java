@@ -26,29 +26,25 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * For the tools and for tests of other packages: what an engine shows to its own package alone.
+ * Exposes package-private parts of the engine to tools, the simulator and tests. Not part of the public API.
+ *
+ * <p>Unless a method says otherwise, call it on the thread that drives the engine.
  */
 public final class EngineAccess {
     private EngineAccess() {
     }
 
-    /** @return a state that a member has pinned, and that includes the given entry; to be closed. */
+    /** Asks a member to pin a state that includes the entry at {@code leastIndex}. The caller must close the result. */
     public static Version version(final CairnClient client, final long leastIndex) {
         return client.version(leastIndex);
     }
 
-    /** @return a context for a simulated machine with two cores and no memory limit: the limits of this process are not read. */
+    /** Returns a context for a simulated machine with two cores and no memory limit, independent of this process's limits. */
     public static EngineContext newSimulatedContext() {
         return new EngineContext().limits(ProcessLimits.none(2));
     }
 
-    /**
-     * @param disk       that holds the directory.
-     * @param directory  of the backup.
-     * @param clock      of the operator's machine.
-     * @param historyIds for restored directories.
-     * @return a backup that depends on nothing else.
-     */
+    /** Returns a deterministic backup that uses only the given disk, clock and source of history ids. */
     public static Backup backup(final StorageIo disk, final Path directory, final EpochClock clock, final LongSupplier historyIds) {
         return new Backup(disk, directory).clock(clock).historyIds(historyIds);
     }
@@ -56,10 +52,8 @@ public final class EngineAccess {
     /**
      * Takes a backup on the caller's thread.
      *
-     * @param backup   where it goes.
-     * @param engine   driven by {@code pause}.
-     * @param isRemote through the requests of {@code backup --cluster}; otherwise as {@link StorageEngine#backup} does.
-     * @param pause    called while the backup waits.
+     * @param isRemote true to use the protocol of {@code backup --cluster}; false to work like {@link StorageEngine#backup}.
+     * @param pause called while the backup waits; must drive the engine.
      */
     public static void takeBackup(final Backup backup, final StorageEngine engine, final boolean isRemote, final Runnable pause) {
         if (isRemote) {
@@ -69,55 +63,39 @@ public final class EngineAccess {
         }
     }
 
-    /**
-     * @param engine driven by the caller's thread.
-     * @return what is asked of a member besides commands.
-     */
+    /** Returns the member's interface for administrative operations. */
     public static MemberControl control(final StorageEngine engine) {
         return engine.control();
     }
 
-    /**
-     * @param engine driven by the caller's thread.
-     * @return its log.
-     */
     public static WriteAheadLog log(final StorageEngine engine) {
         return engine.storage().log();
     }
 
-    /**
-     * @param engine driven by the caller's thread, between two turns.
-     * @return digest of the state as of the last entry applied, sessions and configuration included.
-     */
+    /** Returns the digest of the applied state, including sessions and configuration. Call between duty cycles. */
     public static long digest(final StorageEngine engine) {
         try (ReadView view = view(engine)) {
             return StateDigest.of(view, true);
         }
     }
 
-    /**
-     * @param engine driven by the caller's thread, between two turns.
-     * @return the state as of the last entry applied, to be closed.
-     */
+    /** Returns a view of the applied state, which the caller must close. Call between duty cycles. */
     public static ReadView view(final StorageEngine engine) {
         final NodeState state = engine.storage().state();
         state.views().freeze(engine.appliedIndex(), 0);
         return state.views().open();
     }
 
-    /**
-     * @param engine driven by the caller's thread.
-     * @return true from when a damaged page is found until another state has caught up.
-     */
+    /** Returns true from the detection of a damaged page until the rebuilt state has caught up. */
     public static boolean isRebuilding(final StorageEngine engine) {
         return engine.storage().state().tables().arena().memory().isDamaged() || engine.positions().rebuiltIndex.get() >= 0;
     }
 
     /**
-     * @param engine driven by {@code driver}.
-     * @param isOpen false once the client is to find the engine closed.
-     * @param driver called while the client waits.
-     * @return the link of a new client.
+     * Registers a new client and returns its link.
+     *
+     * @param isOpen returns false once the client should see the engine as closed.
+     * @param driver called while the client waits; must drive the engine.
      */
     public static ClientLink link(final StorageEngine engine, final BooleanSupplier isOpen, final Runnable driver) {
         final Pipeline pipeline = engine.pipeline();
@@ -129,53 +107,36 @@ public final class EngineAccess {
     }
 
     /**
-     * @param engine   driven by the caller's thread.
-     * @param isOpen   false once the reader is to find the engine closed.
-     * @param isMember of a cluster.
-     * @param answered counts the reads.
-     * @return a reader of the live state.
+     * Returns a reader of the live state.
+     *
+     * @param isOpen returns false once the reader should see the engine as closed.
+     * @param answered incremented for each read served.
      */
     public static LocalReads localReads(final StorageEngine engine, final BooleanSupplier isOpen, final boolean isMember, final LongAdder answered) {
         final int replyBytesMax = (int)engine.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8 - ReplyDescriptor.HEADER_LENGTH;
         return new LocalReads(() -> isOpen.getAsBoolean() ? engine.storage().state().views().live() : null, isMember, replyBytesMax, answered);
     }
 
-    /**
-     * @param engine driven by the caller's thread.
-     * @return how often it has found that members have diverged.
-     */
+    /** Returns how many times the engine has detected diverged replicas. */
     public static long divergenceCount(final StorageEngine engine) {
         return engine.pipeline().counts().divergences.get();
     }
 
-    /**
-     * @param engine driven by the caller's thread.
-     * @return its snapshots.
-     */
     public static SnapshotStore snapshots(final StorageEngine engine) {
         return engine.storage().snapshots();
     }
 
-    /**
-     * @param engine with a page cache.
-     * @return pages that it has evicted from the 2Q queue of pages that were read once.
-     */
+    /** Returns the number of pages evicted from the 2Q probation queue, which holds pages read only once. Requires a page cache. */
     public static long probationEvictionCount(final StorageEngine engine) {
         return engine.storage().cache().probationEvictionCount();
     }
 
-    /**
-     * @param engine with a page cache.
-     * @return pages that it has evicted.
-     */
+    /** Returns the number of pages evicted from the page cache, which the engine must have. */
     public static long evictionCount(final StorageEngine engine) {
         return engine.storage().cache().evictionCount();
     }
 
-    /**
-     * @param engine driven by the caller's thread, between two turns.
-     * @return pages of its state that are live and that nothing reaches.
-     */
+    /** Returns the number of allocated pages that no tree references. Call between duty cycles. */
     public static int leakedPages(final StorageEngine engine) {
         final Tables tables = engine.storage().state().tables();
         while (tables.arena().tidy() > 0) {

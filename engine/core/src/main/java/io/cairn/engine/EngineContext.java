@@ -22,18 +22,16 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * What an engine is launched with: where its data is, which profile and overrides it runs with, which state machine it drives. Set what
- * differs from the defaults, then pass it to {@link StorageEngine#launch}. A context can be used only once.
- *
- * <p>Owner: the thread that launches.
+ * Settings for a {@link StorageEngine}: the data directory, profile, overrides and state machine. Set what differs from the defaults, then pass the
+ * context to {@link StorageEngine#launch}. A context can be used only once, and is not thread-safe.
  */
 public final class EngineContext {
-    /** Name of the state machine that is built in. */
+    /** Name of the built-in state machine. */
     static final String KEY_VALUE = NodeSettings.KEY_VALUE_NAME;
 
     /**
-     * What the logs and snapshots of all members are formatted with: a directory is formatted before its cluster is known, and snapshots go from
-     * one to the other. Which cluster it is says the configuration.
+     * The id written into the log and snapshot files of every cluster member. It is a constant because a directory is formatted before its cluster is
+     * known, and snapshots are copied between members. The real cluster id is in the cluster configuration.
      */
     private static final long MEMBER_LOG_ID = 0x43_4149_524E_4D45L;
     private static final Pattern MACHINE_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
@@ -53,7 +51,7 @@ public final class EngineContext {
     private ClusterContext cluster;
     private boolean concluded;
 
-    /** The defaults: profile {@code balanced}, key-value machine. */
+    /** Creates a context with the {@code balanced} profile and the key-value state machine. */
     public EngineContext() {
     }
 
@@ -88,7 +86,7 @@ public final class EngineContext {
             cluster != null);
     }
 
-    /** For the simulator, whose runs must not depend on the limits of the process that runs them. */
+    /** Overrides the process's CPU and memory limits, so that simulations do not depend on the host. */
     EngineContext limits(final ProcessLimits value) {
         configurationBuilder.limits(value);
         return this;
@@ -98,22 +96,15 @@ public final class EngineContext {
         return cluster;
     }
 
-    /**
-     * Make the node a member of a cluster.
-     *
-     * @param value this member's id and the member list.
-     * @return this.
-     */
+    /** Makes the node a member of a cluster. */
     public EngineContext cluster(final ClusterContext value) {
         cluster = value;
         return this;
     }
 
     /**
-     * The directory for all data, unless {@code wal.dir}, {@code snapshot.dir} or {@code counters.dir} say otherwise. Created if missing.
-     *
-     * @param value the directory.
-     * @return this.
+     * Sets the data directory, which is created if missing. It holds all files unless {@code wal.dir}, {@code snapshot.dir} or {@code counters.dir}
+     * point elsewhere.
      */
     public EngineContext dataDirectory(final Path value) {
         dataDirectory = value;
@@ -121,33 +112,25 @@ public final class EngineContext {
     }
 
     /**
-     * The profile: {@code balanced} unless said otherwise here, by the file or by the system property {@code cairn.profile}.
-     *
-     * @param name of a shipped profile.
-     * @return this.
+     * Selects a built-in profile by name. The configuration file and the system property {@code cairn.profile} can also select one. The default is
+     * {@code balanced}.
      */
     public EngineContext profile(final String name) {
         configurationBuilder.profile(name);
         return this;
     }
 
-    /**
-     * A properties file with overrides.
-     *
-     * @param path of the file.
-     * @return this.
-     */
+    /** Sets a properties file that overrides keys of the profile. */
     public EngineContext configurationFile(final Path path) {
         configurationBuilder.file(path);
         return this;
     }
 
     /**
-     * Override one key; takes precedence over the profile, the file and system properties.
+     * Overrides one key. Takes precedence over the profile, the file and system properties.
      *
-     * @param key   see {@link io.cairn.engine.config.ConfigKeys} and docs/configuration.md.
-     * @param value as it would be written in a file.
-     * @return this.
+     * @param key a name from {@link io.cairn.engine.config.ConfigKeys}; see docs/configuration.md.
+     * @param value the value, in the syntax of the configuration file.
      */
     public EngineContext set(final String key, final String value) {
         configurationBuilder.set(key, value);
@@ -155,11 +138,9 @@ public final class EngineContext {
     }
 
     /**
-     * Override one key; takes precedence over the profile, the file and system properties.
+     * Overrides one key. Takes precedence over the profile, the file and system properties.
      *
-     * @param key   of the registry.
-     * @param value as it would be written in a file.
-     * @return this.
+     * @param value the value, in the syntax of the configuration file.
      */
     public EngineContext set(final ConfigKey key, final String value) {
         configurationBuilder.set(key, value);
@@ -167,12 +148,12 @@ public final class EngineContext {
     }
 
     /**
-     * A custom state machine.
+     * Replaces the key-value machine with a custom state machine.
      *
-     * @param name     written into the directory and its snapshots: data of another machine is never opened. Letters, digits and {@code . _ -}.
-     * @param supplier called once at launch, and by a member again for each snapshot of another member that it installs: for a moment there are two
-     *                 machines, the earlier one is closed once the later has taken its place.
-     * @return this.
+     * @param name 1 to 64 letters, digits and {@code . _ -}. It is stored in the directory and its snapshots, so that another machine cannot open
+     *     them.
+     * @param supplier called at launch, and again whenever a member installs a snapshot from a peer. Two instances then exist briefly; the old one is
+     *     closed after the new one has replaced it.
      */
     public EngineContext stateMachine(final String name, final Supplier<StateMachine> supplier) {
         if (!MACHINE_NAME.matcher(name).matches()) {
@@ -183,24 +164,13 @@ public final class EngineContext {
         return this;
     }
 
-    /**
-     * Replaces file system access, for tests and simulation.
-     *
-     * @param value the port.
-     * @return this.
-     */
+    /** Replaces file system access, for tests and simulation. */
     public EngineContext storageIo(final StorageIo value) {
         storageIo = value;
         return this;
     }
 
-    /**
-     * Other clocks, for tests and simulation.
-     *
-     * @param epoch wall clock.
-     * @param nano  monotonic clock.
-     * @return this.
-     */
+    /** Replaces the wall clock and the monotonic clock, for tests and simulation. */
     public EngineContext clocks(final EpochClock epoch, final NanoClock nano) {
         epochClock = epoch;
         nanoClock = nano;
@@ -208,12 +178,9 @@ public final class EngineContext {
     }
 
     /**
-     * For tests and simulation, in invoker mode: no thread is started at all. Each {@link StorageEngine#doWork} runs one duty cycle of one
-     * agent (those that prepare segments and write snapshots among them), chosen by the seed, so that every order of events is possible and
-     * reproducible. The counters stay in memory.
-     *
-     * @param seed of the order.
-     * @return this.
+     * Runs the engine without any threads, for tests and simulation in invoker mode. Each {@link StorageEngine#doWork} runs one duty cycle of one
+     * agent, including the segment allocator and the Snapshotter. The seed chooses the agent, so any interleaving can occur and be reproduced.
+     * Counters are kept in memory.
      */
     public EngineContext handDriven(final long seed) {
         backgroundThreads = false;
@@ -222,11 +189,9 @@ public final class EngineContext {
     }
 
     /**
-     * As above, with one agent that gets far fewer turns than the others: a slow disk, a slow state machine.
+     * Like {@link #handDriven(long)}, but schedules one agent much less often, to simulate a slow disk or state machine.
      *
-     * @param seed of the order.
-     * @param slow which one: 0 the Sequencer, 1 the Applier, 2 the Syncer, 3 whoever prepares segments, 4 the Snapshotter; −1 for none.
-     * @return this.
+     * @param slow the slow agent: 0 Sequencer, 1 Applier, 2 Syncer, 3 segment allocator, 4 Snapshotter; −1 for none.
      */
     public EngineContext handDriven(final long seed, final int slow) {
         slowAgent = slow;
@@ -234,11 +199,10 @@ public final class EngineContext {
     }
 
     /**
-     * Called when a fatal error stops the engine: a broken invariant, a failed fsync, a state machine that threw. Requests are refused from then on;
-     * {@link StorageEngine#failure()} and the error log of the counters file have the same cause.
+     * Sets a handler for a fatal error that stops the engine, such as a broken invariant, a failed fsync or an exception from the state machine. The
+     * engine then rejects all requests. {@link StorageEngine#failure()} and the error log in the counters file report the same cause.
      *
-     * @param value called once, on the thread that met the error; it must not close the engine, but may have another thread do so.
-     * @return this.
+     * @param value called once, on the thread that hit the error. It must not close the engine itself, but may have another thread do so.
      */
     public EngineContext failureHandler(final Consumer<Throwable> value) {
         failureHandler = Objects.requireNonNull(value, "failureHandler");
@@ -246,11 +210,8 @@ public final class EngineContext {
     }
 
     /**
-     * Creates the engine's threads; by default daemon threads. The engine names them, and gives those whose work can wait for a core (segments ahead,
-     * snapshots) the least priority, which matters where the JVM hands priorities on to the system (docs/decisions/pipeline.md).
-     *
-     * @param value the factory.
-     * @return this.
+     * Sets the factory for the engine's threads; the default creates daemon threads. The engine names the threads, and gives minimum priority to
+     * those that preallocate segments and write snapshots. Priorities matter only if the JVM passes them to the OS (docs/decisions/pipeline.md).
      */
     public EngineContext threadFactory(final ThreadFactory value) {
         threadFactory = value;

@@ -6,16 +6,15 @@ import io.cairn.wal.io.Platform;
 import java.util.List;
 
 /**
- * Says early and plainly when the JVM was started without what off-heap access needs. It only asks the module system.
+ * Checks that the JVM was started with the flags that off-heap access needs, so that a missing flag gives a clear error at startup. It only queries
+ * the module system.
  */
 public final class JvmFlags {
     private JvmFlags() {
     }
 
     /**
-     * The flags without which the engine cannot run and that this JVM was started without. Those that only silence a warning are not among them.
-     *
-     * @return flags as they are written on a command line; empty when all are there.
+     * Returns the required JVM flags that are missing, in command-line syntax; empty if none is. Flags that only suppress a warning are not included.
      */
     public static List<String> missing() {
         final Module agrona = moduleOf("org.agrona.UnsafeApi");
@@ -35,7 +34,7 @@ public final class JvmFlags {
         return module.isNamed() ? module.getName() : "ALL-UNNAMED";
     }
 
-    /** Also refuses an unsupported platform, where no flag would help. */
+    /** Throws an {@link EngineException} if the platform is unsupported or a required flag is missing. */
     static void check() {
         final String unsupported = Platform.problem();
         if (unsupported != null) {

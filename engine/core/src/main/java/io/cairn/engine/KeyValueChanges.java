@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Makes keys and values of a {@link ChangeStream}, for the key-value machine:
+ * Decodes the commands of a {@link ChangeStream} into key-value changes:
  *
  * <pre>{@code
  * stream.poll(new KeyValueChanges(change -> cache.put(change.key(), change.value())), 1_000);
  * }</pre>
  *
- * <p>A batch gives a change for each operation, all with one index. Commands that changed nothing, such as a put whose condition did not
- * hold, give none. Expired keys are reported {@link #withAllEvents on request}. One thread.
+ * <p>A batch produces one change per operation, all with the same index. Commands that changed nothing, such as a put whose condition failed, produce
+ * none. Expired keys are reported only {@link #withAllEvents on request}. Not thread-safe.
  */
 public final class KeyValueChanges implements ChangeStream.Handler {
-    /** Changes of every table. */
+    /** A table id that matches every table. */
     public static final int ALL_TABLES = CommandChanges.NO_TABLE;
 
     private final CommandChanges changes = new CommandChanges();
@@ -34,21 +34,16 @@ public final class KeyValueChanges implements ChangeStream.Handler {
     private long detailsIndex;
     private boolean hasAllEvents;
 
-    /**
-     * All of them.
-     *
-     * @param consumer takes them.
-     */
+    /** Creates a handler that passes every change to the consumer. */
     public KeyValueChanges(final Consumer<KeyValueChange> consumer) {
         this(ALL_TABLES, new byte[0], consumer);
     }
 
     /**
-     * Those of some keys; and whatever happens to a table as a whole.
+     * Creates a handler that passes on only changes to matching keys, and changes to a table as a whole.
      *
-     * @param tableId   id of a table, or {@link #ALL_TABLES}.
-     * @param keyPrefix with which the keys begin; empty for all.
-     * @param consumer  takes them.
+     * @param tableId a table id, or {@link #ALL_TABLES}.
+     * @param keyPrefix the prefix to match; empty for all keys.
      */
     public KeyValueChanges(final int tableId, final byte[] keyPrefix, final Consumer<KeyValueChange> consumer) {
         this.tableId = tableId;
@@ -57,9 +52,8 @@ public final class KeyValueChanges implements ChangeStream.Handler {
     }
 
     /**
-     * Also reports {@link KeyValueChange.Kind#EXPIRE}, and gives the id of a table that is created or dropped. A copy of the store needs both.
-     *
-     * @return this.
+     * Also reports {@link KeyValueChange.Kind#EXPIRE} events, and the ids of created and dropped tables. Both are needed to maintain a replica of the
+     * store.
      */
     public KeyValueChanges withAllEvents() {
         hasAllEvents = true;
@@ -91,7 +85,7 @@ public final class KeyValueChanges implements ChangeStream.Handler {
         deliver(index, timestampMs, false);
     }
 
-    /** Copies everything first: the consumer may close the engine, which unmaps the command. */
+    /** Copies all changes before calling the consumer, because the consumer may close the engine, which unmaps the command's buffer. */
     private void deliver(final long index, final long timestampMs, final boolean withExpired) {
         try {
             while (changes.next()) {

@@ -13,18 +13,18 @@ import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
 /**
- * Resolves {@code tls.mode} for one start of a member.
+ * Resolves {@code tls.mode} when a member starts.
  *
  * <p>{@code auto} depends on the data directory. If it always meant {@code require}, the first member of a running cluster to get certificates would
- * cut itself off. If it always meant {@code accept}, new clusters would allow clear text. So the directory records that TLS is required: when it is
- * created with certificates, or started with {@code require}. Such a directory refuses to start without certificates, so that a forgotten flag
- * cannot expose its data. An explicit {@code accept} or {@code off} removes the record.
+ * isolate itself. If it always meant {@code accept}, new clusters would allow clear text. So a marker in the directory records that TLS is required.
+ * It is written when the directory is created with certificates, or started with {@code require}. A marked directory refuses to start without
+ * certificates, so a forgotten flag cannot expose its data. An explicit {@code accept} or {@code off} removes the marker.
  */
 final class MemberCertificates {
     private MemberCertificates() {
     }
 
-    /** Checks what can be checked before the data directory is opened. */
+    /** Validates the TLS settings before the data directory is opened. */
     static void check(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         final TlsMode mode = configured(configuration);
         if (cluster.tlsSettings() == null && (mode == TlsMode.ACCEPT || mode == TlsMode.REQUIRE)) {
@@ -36,7 +36,7 @@ final class MemberCertificates {
         }
     }
 
-    /** @return false if the member will accept clear text whatever its directory says. */
+    /** Returns false if the member will accept clear text regardless of the marker in its directory. */
     static boolean mayRequireTls(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         return cluster.tlsSettings() != null && configured(configuration) != TlsMode.OFF && configured(configuration) != TlsMode.ACCEPT;
     }
@@ -46,8 +46,9 @@ final class MemberCertificates {
     }
 
     /**
-     * @param isNew whether the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
-     * @return with a service that is not started yet.
+     * Resolves the mode and updates the marker. The caller must start the returned TLS service.
+     *
+     * @param isNew true if the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
      */
     static MemberTls open(
         final ClusterContext cluster,

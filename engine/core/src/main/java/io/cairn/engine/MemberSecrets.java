@@ -16,26 +16,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a member asks of clients and of other members, from what it was given: its secret, those that are taken as well, and
- * {@code cluster.members.proof}.
+ * Decides how a member authenticates clients and peers, from its secret, {@code cluster.secrets.accepted} and {@code cluster.members.proof}.
  *
- * <p><b>Why the directory decides what {@code auto} means.</b> Programs before proofs drop messages that are sealed, and send none. Two defaults
- * would be simple, and both are wrong:
- *
+ * <p>{@code auto} depends on the data directory, because releases without peer authentication neither send MACs nor accept messages that have one.
+ * Neither fixed default would work:
  * <ul>
- * <li>{@code require} everywhere cuts a member off from the others as soon as its program is replaced. Of three members the other two go on; of two
- * or four there is no majority half-way.
- * <li>{@code accept} everywhere leaves every new cluster open to whoever reaches its ports, for ever, unless somebody reads about it.
+ * <li>With {@code require}, an upgraded member would be isolated from the others. A cluster of two or four would lose its majority halfway through a
+ * rolling upgrade.
+ * <li>With {@code accept}, every new cluster would stay open to anyone who can reach its ports.
  * </ul>
  *
- * So a directory that belongs to no cluster yet is marked when it is first used with a secret, and requires proofs from then on: there is nobody
- * before it who could not give them. A directory without the mark was used by an older program, or without a secret; its member hears everybody,
- * seals what it says to those that can read it, and warns at each start. Its cluster keeps its quorum through an upgrade, member by member, in any
- * order. A start with {@code require} sets the mark, and ends the upgrade of that member. The one case left is a member with an empty directory in a
- * cluster that is being upgraded: it is marked, hears nobody whose program is older, and says so with the way out ({@link PeerAuthenticator#notice}),
- * while the others go on.
+ * <p>So a directory that belongs to no cluster yet gets a marker when it is first used with a secret, and requires MACs from then on. An unmarked
+ * directory was used by an older release or without a secret. Its member accepts all peers, adds MACs for peers that support them, and warns at every
+ * start. This preserves the quorum during a rolling upgrade in any order. Starting with {@code require} writes the marker. One case remains: a member
+ * that joins with an empty directory during the upgrade is marked, and so ignores peers on the older release. It reports this and the remedy in
+ * {@link PeerAuthenticator#notice}, and the other members keep running.
  *
- * <p>Only a {@link SharedSecret} makes keys. With another {@link Authenticator} members prove nothing, as without a secret.
+ * <p>Only a {@link SharedSecret} provides MAC keys. With any other {@link Authenticator}, peers are not authenticated.
  */
 final class MemberSecrets {
     private static final String PURPOSE = "cairn members 1";
@@ -43,7 +40,7 @@ final class MemberSecrets {
     private MemberSecrets() {
     }
 
-    /** Before a file is touched. */
+    /** Validates the secret settings before the data directory is opened. */
     static void check(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         final boolean isShared = cluster.authenticator() instanceof SharedSecret;
         if (!isShared && configuration.choice(ConfigKeys.CLUSTER_MEMBERS_PROOF, MembersProof.class) == MembersProof.REQUIRE) {
@@ -57,7 +54,7 @@ final class MemberSecrets {
         authenticator(cluster, configuration);
     }
 
-    /** @return what clients must know; null where everyone may come in. */
+    /** Returns the authenticator for clients, extended with {@code cluster.secrets.accepted}; null if clients are not authenticated. */
     static Authenticator authenticator(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         final List<SharedSecret> others = new ArrayList<>();
         for (final String file : configuration.text(ConfigKeys.CLUSTER_SECRETS_ACCEPTED).split(",")) {
@@ -69,8 +66,9 @@ final class MemberSecrets {
     }
 
     /**
-     * @param isNew whether the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
-     * @return what seals messages between members; null where they prove nothing.
+     * Returns the authenticator that adds and checks MACs on messages between members; null if peers are not authenticated.
+     *
+     * @param isNew true if the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
      */
     static PeerAuthenticator guard(
         final ClusterContext cluster,

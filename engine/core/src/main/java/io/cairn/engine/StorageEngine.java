@@ -63,7 +63,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An embedded node: one data directory, opened.
+ * An embedded node that runs on one data directory.
  *
  * <pre>{@code
  * try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(Path.of("data")));
@@ -72,11 +72,11 @@ import java.util.stream.Stream;
  * }
  * }</pre>
  *
- * <p>Threads: any thread may create clients, views and streams; each documents its own thread safety. In invoker mode one thread of the
- * application drives the engine with {@link #doWork()} and uses all of its clients.
+ * <p>Any thread may create clients, views and streams; each documents its own thread safety. In invoker mode a single application thread drives the
+ * engine with {@link #doWork()} and uses all of its clients.
  *
- * <p>Errors: {@link EngineException} from {@link #launch} when the directory cannot be opened. A broken invariant or a failed fsync later
- * stops the engine: requests answer {@link ReplyStatus#CLOSED}, {@link #failure()} gives the cause, and acknowledged writes are safe.
+ * <p>{@link #launch} throws {@link EngineException} if the directory cannot be opened. After that, a broken invariant or a failed fsync stops the
+ * engine: requests fail with {@link ReplyStatus#CLOSED}, {@link #failure()} returns the cause, and acknowledged writes remain safe.
  */
 public final class StorageEngine implements AutoCloseable {
     private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(30);
@@ -95,11 +95,11 @@ public final class StorageEngine implements AutoCloseable {
     private final StoreGroup stores;
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
     private final HeapWait heap = new HeapWait();
-    /** What {@link #close} does, in order. Allocated ahead, because the heap may be full then. */
+    /** The steps of {@link #close}, in order. Allocated in advance, because the heap may be full at shutdown. */
     private final AutoCloseable[] shutdown;
     private volatile boolean launched;
     private volatile boolean closed;
-    /** Counted down when close has released everything. */
+    /** Counted down when {@link #close} has released all resources. */
     private final CountDownLatch open = new CountDownLatch(1);
 
     private StorageEngine(final NodeSettings settings, final ClusterContext cluster) {
@@ -176,12 +176,12 @@ public final class StorageEngine implements AutoCloseable {
             configuration.durationNs(ConfigKeys.SESSION_TIMEOUT),
             threadingMode() == ThreadingMode.INVOKER,
             isMember || configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP,
-            // In invoker mode reads must drive the engine, or log time would stand still and no key would expire.
+            // No local reads in invoker mode: reads must drive the engine, or log time would not advance and keys would never expire.
             threadingMode() == ThreadingMode.INVOKER ? null : localReads,
             this::version).inCluster(() -> isMember ? historyId() : 0);
     }
 
-    /** Keeps the callbacks of a future off the engine's threads. */
+    /** Moves the future's callbacks off the engine's threads. */
     private <T> CompletableFuture<T> forApplication(final CompletableFuture<T> future) {
         return threadingMode() == ThreadingMode.INVOKER ? future : stores.callbacks().relay(future);
     }
@@ -197,13 +197,12 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     /**
-     * Opens or creates a data directory, restores the newest snapshot, replays the log after it, and starts serving.
+     * Opens or creates a data directory, loads the newest snapshot, replays the log after it, and starts serving.
      *
-     * @param context what to run and where; cannot be reused.
-     * @return the engine, ready for commands.
-     * @throws EngineException                           when it cannot start; the message names the remedy.
-     * @throws io.cairn.engine.config.ConfigException    when a setting is wrong.
-     * @throws io.cairn.wal.WalException                 when the log refuses to open.
+     * @param context the engine's settings; cannot be reused.
+     * @throws EngineException if the engine cannot start; the message gives the remedy.
+     * @throws io.cairn.engine.config.ConfigException if a setting is invalid.
+     * @throws io.cairn.wal.WalException if the log cannot be opened.
      */
     public static StorageEngine launch(final EngineContext context) {
         LibraryVersions.check(context.cluster() != null);
@@ -229,7 +228,7 @@ public final class StorageEngine implements AutoCloseable {
             .collect(Collectors.joining(", "));
     }
 
-    /** An interrupt closes file channels, so the flag is cleared while files are opened or closed, and restored here. */
+    /** Restores the interrupt status. Callers clear it while they open or close files, because an interrupt closes file channels. */
     private static void keepInterrupt(final boolean interrupted) {
         if (interrupted) {
             Thread.currentThread().interrupt();
@@ -237,15 +236,15 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     /**
-     * Returns a thread-safe key-value store. Stores are cheap: all stores of an engine share their rings and their session.
-     *
-     * @return a store; close it when done.
+     * Returns a thread-safe key-value store, which the caller must close. Stores are cheap: all stores of an engine share ring buffers and a session.
      */
     public KeyValueStore keyValueStore() {
         return stores.keyValueStore();
     }
 
-    /** In invoker mode, waiting for a view drives the engine, which only the application's thread may do. */
+    /**
+     * Opens a view for a remote client. Refused in invoker mode, where opening a view drives the engine, which only the application's thread may do.
+     */
     private ReadView viewForOthers() {
         if (threadingMode() == ThreadingMode.INVOKER) {
             throw new EngineException("this member is driven by its application, and holds no state for clients of other processes");
@@ -253,7 +252,7 @@ public final class StorageEngine implements AutoCloseable {
         return readView();
     }
 
-    /** Waits until this member has applied the entry; a partitioned one times out. */
+    /** Waits until this member has applied {@code leastIndex}, then pins the state. Times out if the member is partitioned. */
     private Version version(final long leastIndex) {
         final long startNs = System.nanoTime();
         while (pipeline.appliedIndex() < leastIndex) {
@@ -267,31 +266,23 @@ public final class StorageEngine implements AutoCloseable {
         return ViewVersion.local(readView());
     }
 
-    /**
-     * Returns a thread-safe client of a custom state machine: commands and queries as bytes, blocking and with futures, each command
-     * exactly once in a session of the client.
-     *
-     * @return a client; close it when done.
-     */
+    /** Returns a thread-safe client of a custom state machine, which the caller must close. Each command takes effect exactly once. */
     public MachineClient machineClient() {
         return stores.machineClient();
     }
 
     /**
-     * Returns an allocation-free client without a session: a command whose answer is lost may or may not have taken effect.
-     *
-     * @return a client; one thread at a time.
+     * Returns an allocation-free client without a session, for one thread at a time. A command whose reply is lost may or may not have taken effect.
      */
     public AsyncKeyValue newClient() {
         return new EmbeddedClient(newLink(), null, localReads);
     }
 
     /**
-     * Returns an allocation-free client with a session: commands take effect exactly once and in order.
+     * Returns an allocation-free client with a session, for one thread at a time. Its commands take effect exactly once and in order.
      *
-     * @param name resumes the session of that name if it exists (its last sequence number is then known: see
-     *             {@link EmbeddedClient#session()}); empty for a session of this client alone.
-     * @return a client; one thread at a time.
+     * @param name the name of the session to open or resume; empty for an anonymous session. After resuming, {@link EmbeddedClient#session()} gives
+     *     the next sequence number.
      */
     public EmbeddedClient newSessionClient(final String name) {
         final EmbeddedClient client = new EmbeddedClient(newLink(), null, localReads);
@@ -325,22 +316,20 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     /**
-     * A pinned version of the state that includes every command acknowledged before this call, readable from any one thread without blocking writers.
-     * Close it soon: it keeps pages from being reused.
+     * Returns a consistent view of the state that includes every command acknowledged before this call. One thread at a time may read it, without
+     * blocking writers. Close it promptly, because it prevents pages from being reused.
      *
-     * @return the view.
-     * @throws EngineException when the engine is closed or failed.
+     * @throws EngineException if the engine is closed or has failed.
      */
     public ReadView readView() {
         return pipeline.readView();
     }
 
     /**
-     * Read the committed log as a stream of changes.
+     * Subscribes to the committed log. The stream is for one thread at a time.
      *
-     * @param fromIndex first entry wanted, from 1; it may lie ahead of what is committed.
-     * @return a stream; one thread.
-     * @throws EngineException when the engine is closed.
+     * @param fromIndex the first index to deliver, at least 1; may be beyond the commit index.
+     * @throws EngineException if the engine is closed.
      */
     public ChangeStream subscribe(final long fromIndex) {
         if (fromIndex < 1) {
@@ -357,58 +346,48 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
-    /**
-     * Take a snapshot now, in the background.
-     *
-     * @return completes with what was published.
-     */
+    /** Starts a snapshot in the background. The future completes with its manifest once the snapshot is published. */
     public CompletableFuture<SnapshotManifest> takeSnapshot() {
         return forApplication(pipeline.takeSnapshot());
     }
 
     /**
-     * Gives back the disk that deleted and overwritten data take: takes a snapshot, rewrites it and its fallback with live pages only, and deletes
-     * the log before them. Runs in the background at {@code snapshot.rate} while commands go on, and needs room for one more copy of the state. An
-     * idle node does the same by itself where at least the size of the state is to be gained. On a member it concerns this member only.
+     * Reclaims the disk space of deleted and overwritten data. Takes a snapshot, rewrites it and the fallback snapshot with live pages only, and
+     * deletes the log before them. Runs in the background at {@code snapshot.rate} without blocking commands, and needs space for one more copy of
+     * the state. An idle node compacts automatically if that would free at least the size of the state. In a cluster, only this member is compacted.
      *
-     * @return completes with the result; {@link #compactionStatus()} has the progress.
+     * @return a future that completes with the result; {@link #compactionStatus()} reports progress.
      */
     public CompletableFuture<CompactionStatus> compact() {
         return forApplication(pipeline.compact());
     }
 
-    /**
-     * Progress of {@link #compact()}.
-     *
-     * @return of the compaction that runs, or the result of the last one; all zero before the first.
-     */
+    /** Returns the progress of the running {@link #compact() compaction}, or the result of the last one. All fields are zero before the first. */
     public CompactionStatus compactionStatus() {
         return pipeline.compactionStatus();
     }
 
     /**
-     * Copy the state as it is now into another directory, while commands go on and no faster than {@code snapshot.rate}. The copy has every
-     * write acknowledged before this call; on a member that cannot confirm that with a quorum within 30 seconds, the backup fails.
+     * Backs up the current state in the background, limited to {@code snapshot.rate}. The backup includes every write acknowledged before this call.
+     * On a cluster member it fails unless a quorum confirms within 30 seconds that the member is up to date.
      *
-     * @param directory with earlier copies of this node, or a new one.
-     * @return completes with the copy, fsynced and verified.
+     * @param directory a new directory, or one with earlier backups of this node.
+     * @return a future that completes once the backup is fsynced and verified.
      */
     public CompletableFuture<SnapshotManifest> backup(final Path directory) {
         return backup(new Backup(storage.storageIo(), directory).rateBytesPerSecond(configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE)));
     }
 
     /**
-     * As {@link #backup(Path)}: a snapshot is taken, and a thread of its own copies what the backup lacks of it.
-     *
-     * @param backup where to, how fast, and how many copies are kept; used by that thread until the copy is done.
-     * @return completes with the copy, fsynced and verified.
+     * Like {@link #backup(Path)}, with the directory, rate and retention of the given backup. A new thread takes a snapshot and copies the parts that
+     * the backup lacks. Do not use the {@code Backup} object until the future completes.
      */
     public CompletableFuture<SnapshotManifest> backup(final Backup backup) {
         final Supplier<SnapshotManifest> copy = () -> {
             try {
                 return backup.takeFromNode(backupSource, storage.log().ioBudget(), NodeSource::park).manifest();
             } catch (final OutOfMemoryError ex) {
-                // Failing the future allocates too.
+                // Wait for free heap, because failing the future also allocates.
                 heap.await();
                 throw ex;
             }
@@ -421,10 +400,9 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     /**
-     * The logical digest of the state: equal wherever the same log was applied.
+     * Computes a hash of the state's logical contents. It is equal on all nodes that have applied the same log.
      *
-     * @param includeSystem with sessions and configuration.
-     * @return index and digest.
+     * @param includeSystem true to include sessions and the cluster configuration.
      */
     public Digest digest(final boolean includeSystem) {
         try (ReadView view = readView()) {
@@ -432,7 +410,7 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
-    /** The network is open before the constructor ends: until then a request gets the empty answer that makes its client try again. */
+    /** The network opens before the constructor finishes. Until then, requests get an empty reply, which makes the client retry. */
     private void onEngineRequest(final DirectBuffer buffer, final int offset, final int length, final AdminHandler.Answer answer) {
         if (launched) {
             administration.onRequest(buffer, offset, length, answer);
@@ -442,19 +420,19 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     /**
-     * A digest and what it is of.
+     * A hash of the state.
      *
-     * @param index last entry applied.
-     * @param value 64 bits.
+     * @param index the index of the last entry that the state includes.
+     * @param value the 64-bit hash.
      */
     public record Digest(long index, long value) {
     }
 
     /**
-     * In invoker mode: do what there is to do, on the caller's thread. In the other modes nothing.
+     * Runs one duty cycle on the calling thread in invoker mode. Does no work in other modes.
      *
-     * @return amount of work done.
-     * @throws EngineException when the engine is closed or has failed, with the cause.
+     * @return the amount of work done.
+     * @throws EngineException if the engine is closed or has failed.
      */
     public int doWork() {
         final int work = pipeline.doWork();
@@ -464,41 +442,41 @@ public final class StorageEngine implements AutoCloseable {
         return work;
     }
 
-    /** @return true until the engine is closed or has failed. */
+    /** Returns true until the engine is closed or fails. */
     public boolean isServing() {
         return pipeline.isOpen();
     }
 
-    /** @return the fatal error that stopped the engine, or null. */
+    /** Returns the fatal error that stopped the engine, or null. */
     public Throwable failure() {
         return failure.cause();
     }
 
-    /** @return the engine's counters, health and readiness; after {@link #close}, their last values. */
+    /** Returns the engine's counters, health and readiness. After {@link #close}, returns their last values. */
     public NodeStatus status() {
         return monitor.status();
     }
 
-    /** @return errors observed since the start that did not stop the engine: failed snapshots, damage found by the scrubber. */
+    /** Returns the number of non-fatal errors since startup, such as failed snapshots and damage found by the scrubber. */
     public long errorCount() {
         return monitor.errorCount();
     }
 
-    /** @return true while this member leads and what it answers is up to date. A single node always does. */
+    /** Returns true if this member is the leader and its state is up to date. Always true for a single node. */
     public boolean isLeader() {
         return pipeline.isLeader();
     }
 
-    /** @return lowest entry that is still in the log, one past the last when there is none. */
+    /** Returns the index of the first entry still in the log, or the last index plus one if the log is empty. */
     public long firstIndex() {
         return storage.log().firstIndex();
     }
 
     /**
-     * Describes a problem that an operator should know of: unreachable members, a member that has not been added yet, an engine that
-     * is closed or has failed; or a wall clock that is far from log time. In invoker mode it completes while the engine is driven.
+     * Describes a problem that an operator should know about: unreachable members, a member that has not been added yet, a closed or failed engine,
+     * or a wall clock far from log time. In invoker mode the future completes only while the engine is driven.
      *
-     * @return completes with a sentence, empty if there is no problem.
+     * @return a future that completes with one sentence, or an empty string if there is no problem.
      */
     public CompletableFuture<String> notice() {
         final CompletableFuture<String> notice = new CompletableFuture<>();
@@ -507,58 +485,64 @@ public final class StorageEngine implements AutoCloseable {
         return forApplication(notice);
     }
 
-    /** @return identifies the history that log indices refer to; a restore starts a new one. 0 on a member that has not joined its cluster yet. */
+    /**
+     * Returns the id of the history that log indices refer to; a restore starts a new history. Returns 0 on a member that has not joined its cluster
+     * yet.
+     */
     public long historyId() {
         return pipeline.positions().historyId();
     }
 
-    /** @return last entry published in the log. */
+    /** Returns the index of the last entry appended to the log. */
     public long appendedIndex() {
         return pipeline.appendedIndex();
     }
 
-    /** @return last entry committed. */
+    /** Returns the index of the last committed entry. */
     public long committedIndex() {
         return pipeline.committedIndex();
     }
 
-    /** @return last entry applied. */
+    /** Returns the index of the last entry applied to the state. */
     public long appliedIndex() {
         return pipeline.appliedIndex();
     }
 
-    /** @return ranges of damaged entries in this member's log that are to be repaired from the other members. */
+    /** Returns the number of damaged ranges in this member's log that await repair from peers. */
     public long faultyRanges() {
         return pipeline.counts().faultyRanges.get();
     }
 
-    /** @return damaged records that were repaired from other members since the start. */
+    /** Returns the number of damaged records repaired from peers since startup. */
     public long repairedRecords() {
         return pipeline.counts().repairedRecords.get();
     }
 
-    /** @return how agents are run. */
+    /** Returns the threading mode in effect. */
     public ThreadingMode threadingMode() {
         return pipeline.threadingMode();
     }
 
-    /** @return every setting with its origin. */
+    /** Returns every setting in effect, with its origin. */
     public EffectiveConfiguration configuration() {
         return configuration;
     }
 
-    /** @return the problems that recovery found and tolerated at startup, and ignored system properties, one line each. */
+    /** Returns one line for each problem that recovery tolerated at startup, and for each ignored system property. */
     public List<String> warnings() {
         return Stream.concat(storage.warnings().stream(), configuration.ignoredProperties().stream()).toList();
     }
 
     /**
-     * Shuts down cleanly. A leader first transfers leadership. The engine then stops accepting requests, completes those in progress, takes a last
-     * snapshot if that shortens the next start (for at most {@code snapshot.close.timeout}), stops its threads, ends the change streams, fsyncs the
-     * log and unlocks the directory, even if the calling thread is interrupted. Later requests are answered {@link ReplyStatus#CLOSED}; clients can
-     * still poll for their answers afterwards. Read views stay readable until they are closed. In invoker mode, call it on the thread that drives the
-     * engine. Called on one of the engine's own threads (in a failure handler or a callback of a snapshot's future), it returns at once and another
-     * thread closes the engine.
+     * Shuts down cleanly, even if the calling thread is interrupted. A leader first transfers leadership. The engine then stops accepting requests
+     * and completes those in progress. It takes a final snapshot if that shortens the next start, for at most {@code snapshot.close.timeout}. Finally
+     * it stops its threads, closes change streams, fsyncs the log and unlocks the directory.
+     *
+     * <p>Later requests fail with {@link ReplyStatus#CLOSED}. Clients can still poll for outstanding replies, and read views stay readable until
+     * closed.
+     *
+     * <p>In invoker mode, call this on the thread that drives the engine. If called on an engine thread, for example in a failure handler, it returns
+     * immediately and another thread closes the engine.
      */
     @Override
     public void close() {
@@ -589,7 +573,7 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
-    /** Takes every step, even after an {@link Error}, and then throws the first failure. */
+    /** Runs every shutdown step, even after an {@link Error}, then throws the first failure. */
     private void shutDown() {
         heap.await();
         Throwable first = null;
@@ -610,7 +594,11 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
-    /** Waits for the thread that is closing the engine, unless this thread is in a change handler, which that thread waits for. */
+    /**
+     * Waits for the thread that is closing the engine. Does not wait inside a change handler, which would deadlock with that thread.
+     *
+     * @return true if this thread was interrupted.
+     */
     private boolean awaitEnd() {
         boolean interrupted = false;
         while (open.getCount() != 0 && streams.stream().noneMatch(Thread::holdsLock)) {
@@ -623,27 +611,23 @@ public final class StorageEngine implements AutoCloseable {
         return interrupted;
     }
 
-    /** For tests that drive the engine themselves. */
+    /** Returns the error log, for tests. */
     List<String> errors() {
         return monitor.errors();
     }
 
-    /** For tests that drive the engine themselves. */
     MemberControl control() {
         return pipeline.control();
     }
 
-    /** For tests that look at what is on the disk and in the state. */
     NodeStorage storage() {
         return storage;
     }
 
-    /** For the simulator, which links clients of its own. */
     Pipeline pipeline() {
         return pipeline;
     }
 
-    /** For tests that take the place of a client. */
     ClientRegistry clients() {
         return pipeline.clients();
     }
@@ -652,7 +636,6 @@ public final class StorageEngine implements AutoCloseable {
         return pipeline.positions();
     }
 
-    /** For simulations that run a backup on their own thread. */
     NodeSource backupSource() {
         return backupSource;
     }
