@@ -5,203 +5,119 @@ import io.cairn.fsm.ScanRange;
 import org.agrona.DirectBuffer;
 
 /**
- * The allocation-free way to the key-value machine: requests return at once with a correlation id, answers come to a {@link ReplyHandler}
- * when the caller polls. Requests of one client take effect in the order in which they were made, and a query sees every command made
- * before it.
+ * An allocation-free, asynchronous key-value client. Each request returns a correlation id immediately, and its reply is passed to a
+ * {@link ReplyHandler} when the caller polls. A client's requests take effect in the order they were made, and a query sees all of the client's
+ * earlier commands.
  *
- * <p>Every request returns a correlation id ≥ 0, or a negative {@link ReplyStatus}: {@link ReplyStatus#BACK_PRESSURED} when the ring or this
- * client's window is full (poll, then try again), {@link ReplyStatus#CLOSED}, or what is wrong with the request. Nothing was done then.
+ * <p>Every request method returns a correlation id ≥ 0, or a negative {@link ReplyStatus} if the request was not sent:
+ * {@link ReplyStatus#BACK_PRESSURED} if the ring buffer or this client's window is full (poll, then retry), {@link ReplyStatus#CLOSED}, or a status
+ * that describes an invalid request.
  *
- * <p>Owner thread: one at a time. Keys and values are ranges of buffers, on or off the heap; they are copied before the call returns.
- * Table 0 is the default table.
+ * <p>Use a client from one thread at a time. Keys and values may be on or off the heap, and are copied before the call returns. Keys have 1 to 32,768
+ * bytes.
  */
 public interface AsyncKeyValue extends AutoCloseable {
-    /** The default table. */
+    /** The id of the default table. */
     int DEFAULT_TABLE = 0;
 
-    /**
-     * Set a key.
-     *
-     * @param tableId     table.
-     * @param key         buffer of the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   in bytes, 1 to 1,024.
-     * @param value       buffer of the value.
-     * @param valueOffset of the value.
-     * @param valueLength in bytes.
-     * @return correlation id, or a negative status.
-     */
+    /** Sets the value of a key. */
     long put(int tableId, DirectBuffer key, int keyOffset, int keyLength, DirectBuffer value, int valueOffset, int valueLength);
 
-    /**
-     * Read a key, linearizably. The body of the answer holds the value ({@code KeyValueReplies.value}); {@code NOT_FOUND} when it is not there.
-     *
-     * @param tableId   table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return correlation id, or a negative status.
-     */
+    /** Reads a key linearizably. The reply holds the value ({@code KeyValueReplies.value}), or has the status {@code NOT_FOUND}. */
     long get(int tableId, DirectBuffer key, int keyOffset, int keyLength);
 
-    /**
-     * Delete a key.
-     *
-     * @param tableId   table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return correlation id, or a negative status.
-     */
+    /** Deletes a key. */
     long delete(int tableId, DirectBuffer key, int keyOffset, int keyLength);
 
     /**
-     * Set a key, with a time to live where one is wanted.
+     * Sets the value of a key, with an optional time to live.
      *
-     * @param tableId table.
-     * @param key     of 1 to 32,768 bytes.
-     * @param value   bytes.
-     * @param ttlMs   milliseconds of log time until it expires; 0: never.
-     * @return correlation id, or a negative status.
+     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
      */
     long put(int tableId, Bytes key, Bytes value, long ttlMs);
 
     /**
-     * Set a key unless it is there; {@code NOT_MATCHED} when it is.
+     * Sets a key if it is absent. The reply has the status {@code NOT_MATCHED} if the key exists.
      *
-     * @param tableId table.
-     * @param key     of 1 to 32,768 bytes.
-     * @param value   bytes.
-     * @param ttlMs   milliseconds of log time until it expires; 0: never.
-     * @return correlation id, or a negative status.
+     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
      */
     long putIfAbsent(int tableId, Bytes key, Bytes value, long ttlMs);
 
     /**
-     * Set a key that is there with the expected value; {@code NOT_MATCHED} when it is absent or has another one.
+     * Sets a key if it has the expected value. The reply has the status {@code NOT_MATCHED} if the key is absent or has another value.
      *
-     * @param tableId  table.
-     * @param key      bytes.
-     * @param expected value it must have.
-     * @param value    new value.
-     * @param ttlMs    milliseconds of log time until it expires; 0: never.
-     * @return correlation id, or a negative status.
+     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
      */
     long compareAndSet(int tableId, Bytes key, Bytes expected, Bytes value, long ttlMs);
 
-    /**
-     * Add to a decimal 64-bit integer; the body of the answer is the sum ({@code KeyValueReplies.number}).
-     *
-     * @param tableId   table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @param delta     to add.
-     * @return correlation id, or a negative status.
-     */
+    /** Adds to a 64-bit integer stored as decimal text. The reply holds the new value ({@code KeyValueReplies.number}). */
     long increment(int tableId, DirectBuffer key, int keyOffset, int keyLength, long delta);
 
     /**
-     * Delete keys of a range; the body of the answer says how many, and whether there are more ({@code KeyValueReplies.removed}).
+     * Deletes keys in a range. The reply holds the number deleted ({@code KeyValueReplies.removed}) and whether any remain.
      *
-     * @param tableId table.
-     * @param from    smallest key, inclusive; empty: from the first.
-     * @param to      largest key, exclusive; empty: through the last.
-     * @param keysMax most keys to remove, in ascending order; 0: all.
-     * @return correlation id, or a negative status.
+     * @param from the inclusive lower bound; empty for none.
+     * @param to the exclusive upper bound; empty for none.
+     * @param keysMax the maximum number of keys to delete, in ascending order; 0 for no limit.
      */
     long deleteRange(int tableId, Bytes from, Bytes to, int keysMax);
 
     /**
-     * Read keys and values in order; the body of the answer is rows ({@code KeyValueReplies.nextRow}), as many as it holds.
+     * Reads keys and values in key order. The reply holds as many rows as fit ({@code KeyValueReplies.nextRow}).
      *
-     * @param tableId table.
-     * @param range   bounds, direction, limits; read before the call returns.
-     * @return correlation id, or a negative status.
+     * @param range the bounds, direction and limits; may be reused once the call returns.
      */
     long scan(int tableId, ScanRange range);
 
     /**
-     * Write a batch, all of it or nothing; {@code NOT_MATCHED} when a condition did not hold ({@code KeyValueReplies.failedCondition}).
-     *
-     * @param batch copied before the call returns.
-     * @return correlation id, or a negative status.
+     * Writes a batch atomically. If a condition fails, the reply has the status {@code NOT_MATCHED} ({@code KeyValueReplies.failedCondition}). The
+     * batch is copied before the call returns.
      */
     default long write(final WriteBatch batch) {
         return command(batch.buffer(), 0, batch.lengthBytes());
     }
 
     /**
-     * Create a named table, or learn its id; the body of the answer is the id ({@code KeyValueReplies.tableId}).
+     * Creates a named table unless it exists. The reply holds its id ({@code KeyValueReplies.tableId}).
      *
-     * @param name of 1 to 64 printable ASCII characters, not beginning with {@code $}.
-     * @return correlation id, or a negative status.
+     * @param name 1 to 64 printable ASCII characters, not beginning with {@code $}.
      */
     long createTable(Bytes name);
 
-    /**
-     * Remove a named table and its keys; {@code NOT_FOUND} when it is not there.
-     *
-     * @param name of the table.
-     * @return correlation id, or a negative status.
-     */
+    /** Drops a named table and all its keys. The reply has the status {@code NOT_FOUND} if there is no such table. */
     long dropTable(Bytes name);
 
-    /**
-     * Learn the id of a named table ({@code KeyValueReplies.tableId}); {@code NOT_FOUND} when it is not there.
-     *
-     * @param name of the table.
-     * @return correlation id, or a negative status.
-     */
+    /** Looks up a table by name. The reply holds its id ({@code KeyValueReplies.tableId}), or has the status {@code NOT_FOUND}. */
     long tableByName(Bytes name);
 
-    /**
-     * List the tables; the body of the answer is rows of names ({@code KeyValueReplies.rowTableId}).
-     *
-     * @return correlation id, or a negative status.
-     */
+    /** Lists the tables. The reply holds one row per table, with its name and id ({@code KeyValueReplies.rowTableId}). */
     long listTables();
 
-    /**
-     * Any command of the state machine, encoded by the caller (for the key-value machine with {@code io.cairn.fsm.KeyValueCommands}).
-     *
-     * @param command buffer of the command.
-     * @param offset  of the command.
-     * @param length  in bytes.
-     * @return correlation id, or a negative status.
-     */
+    /** Sends a command that the caller has encoded. For the key-value machine, encode it with {@code io.cairn.fsm.KeyValueCommands}. */
     long command(DirectBuffer command, int offset, int length);
 
-    /**
-     * Any query of the state machine, encoded by the caller.
-     *
-     * @param query  buffer of the query.
-     * @param offset of the query.
-     * @param length in bytes.
-     * @return correlation id, or a negative status.
-     */
+    /** Sends a query that the caller has encoded. */
     long query(DirectBuffer query, int offset, int length);
 
     /**
-     * Take answers that have arrived. In invoker mode this also does the engine's work. Once the engine is closed or has failed, whatever it
-     * did not answer any more is answered {@link ReplyStatus#UNKNOWN}: every request gets exactly one answer.
+     * Passes the available replies to the handler, without waiting. In invoker mode this also drives the engine. Every request gets exactly one
+     * reply: if the engine closes or fails, outstanding requests complete with {@link ReplyStatus#UNKNOWN}.
      *
-     * @param handler takes them.
-     * @param limit   most answers to take.
-     * @return number of answers taken.
+     * @param limit the maximum number of replies to deliver.
+     * @return the number of replies delivered.
      */
     int poll(ReplyHandler handler, int limit);
 
     /**
-     * Take answers, and wait for the first where none has arrived: for a thread that has nothing else to do. On few cores it does the engine's work
-     * meanwhile ({@code threading.mode}), which is faster than to hand it to another thread and lasts, under {@code durability=group}, as long as a
-     * force: the time may be exceeded by that. With a time of 0 it does a round of that work and does not wait. Who calls this is taken to call it
-     * again soon: a request that nobody waits for then is taken up within a millisecond or two.
+     * Like {@link #poll(ReplyHandler, int)}, but waits for the first reply.
      *
-     * @param handler   takes them.
-     * @param limit     most answers to take.
-     * @param timeoutNs longest time to wait.
-     * @return number of answers taken; 0 when the time is over, or where nothing is in flight.
+     * <p>Depending on {@code threading.mode}, the caller runs the engine while it waits, which on few cores is faster than waking another thread.
+     * With {@code durability=group} that work includes an fsync, which may overrun the timeout. The client assumes that the caller will call this
+     * method again, and so does not wake the engine for the next requests. If the caller does not, the engine picks them up within about two
+     * milliseconds.
+     *
+     * @param timeoutNs the maximum time to wait; 0 runs one duty cycle and does not wait.
+     * @return the number of replies delivered; 0 on timeout, or if nothing is in flight.
      */
     default int poll(final ReplyHandler handler, final int limit, final long timeoutNs) {
         final long startNs = System.nanoTime();
@@ -213,18 +129,17 @@ public interface AsyncKeyValue extends AutoCloseable {
         return count;
     }
 
-    /** @return requests without an answer yet. */
+    /** Returns the number of requests that await a reply. */
     int inFlight();
 
-    /** Leave. Requests in flight take effect or not; their answers are dropped. */
+    /** Closes the client. Requests in flight may or may not take effect, and their replies are discarded. */
     @Override
     void close();
 
     /**
-     * As {@link ReplyStatus#explain}, with the cause where this client knows why the cluster did not serve it.
+     * Like {@link ReplyStatus#explain}, but adds the cause if this client knows why the cluster did not serve the request.
      *
-     * @param status of a reply that was just received.
-     * @return one line for a person.
+     * @param status the status of the reply that was just received.
      */
     default String explain(final int status) {
         return ReplyStatus.explain(status);

@@ -1,7 +1,7 @@
 package io.cairn.engine.client;
 
 /**
- * How a client proves to a member who it is, and the member to the client. The same object serves on both sides:
+ * Mutual challenge-response authentication between a client and a member. One implementation serves both sides:
  *
  * <pre>
  *   client: hello()              ──►
@@ -10,76 +10,38 @@ package io.cairn.engine.client;
  *   client: isProofGood(...)     ◄── member: proof(hello, challenge)
  * </pre>
  *
- * <p>Every message is at most {@link #MESSAGE_BYTES_MAX} long. What was said once must not serve a second time: both sides contribute bytes that
- * never repeat. It authenticates connections. The messages that follow are authenticated only with a {@link SharedSecret}, and never encrypted.
+ * <p>Each message has at most {@link #MESSAGE_BYTES_MAX} bytes. Both sides contribute a nonce, which prevents replay. The handshake authenticates the
+ * connection. Later messages are authenticated only with a {@link SharedSecret}, and an authenticator never encrypts them.
  *
- * <p>Threads: any; on the member's side calls come from the Sequencer's thread and must return within microseconds.
+ * <p>Implementations must be thread-safe. A member calls them on the Sequencer's thread, so they must return within microseconds.
  */
 public interface Authenticator {
-    /** Longest message. */
+    /** The maximum length of a handshake message, in bytes. */
     int MESSAGE_BYTES_MAX = 1_024;
 
-    /**
-     * Client: what to begin with.
-     *
-     * @return bytes that never repeat.
-     */
+    /** Returns the client's nonce, which starts the handshake and must never repeat. */
     byte[] hello();
 
-    /**
-     * Member: what to ask.
-     *
-     * @return bytes that never repeat.
-     */
+    /** Returns the member's nonce, which must never repeat. */
     byte[] challenge();
 
-    /**
-     * Client: the proof that was asked for.
-     *
-     * @param hello     of this connection.
-     * @param challenge of this connection.
-     * @return the proof.
-     */
+    /** Computes the client's response to the member's challenge. */
     byte[] answer(byte[] hello, byte[] challenge);
 
-    /**
-     * Member: judge it.
-     *
-     * @param hello     of this connection.
-     * @param challenge of this connection.
-     * @param answer    of the client.
-     * @return true when the client may come in.
-     */
+    /** Verifies the client's response on the member. Returns true to accept the client. */
     boolean isAnswerGood(byte[] hello, byte[] challenge, byte[] answer);
 
-    /**
-     * Member: its own proof.
-     *
-     * @param hello     of this connection.
-     * @param challenge of this connection.
-     * @return the proof.
-     */
+    /** Computes the response with which the member authenticates itself to the client. */
     byte[] proof(byte[] hello, byte[] challenge);
 
     /**
-     * Member: its own proof, for a client whose answer was good. Who takes more than one secret proves the one that the client knows.
-     *
-     * @param hello     of this connection.
-     * @param challenge of this connection.
-     * @param answer    of the client.
-     * @return the proof.
+     * Computes the member's response after the client's answer was accepted. An implementation that accepts several secrets uses the answer to
+     * respond with the secret that the client knows.
      */
     default byte[] proof(final byte[] hello, final byte[] challenge, final byte[] answer) {
         return proof(hello, challenge);
     }
 
-    /**
-     * Client: judge it.
-     *
-     * @param hello     of this connection.
-     * @param challenge of this connection.
-     * @param proof     of the member.
-     * @return true when the member is one of those that were meant.
-     */
+    /** Verifies the member's response on the client. Returns true to trust the member. */
     boolean isProofGood(byte[] hello, byte[] challenge, byte[] proof);
 }

@@ -1,11 +1,11 @@
 package io.cairn.engine.client;
 
 /**
- * What became of a {@link WriteBatch}.
+ * The outcome of a {@link WriteBatch}.
  *
- * @param isApplied       true when all operations took effect, false when a condition did not hold and nothing changed.
- * @param index           log index of the batch.
- * @param failedCondition position of the first condition that did not hold, from 0 in the order of adding; −1 when applied.
+ * @param isApplied true if all operations took effect; false if a condition failed and nothing changed.
+ * @param index the log index of the batch.
+ * @param failedCondition the zero-based position of the first condition that failed; −1 if the batch was applied.
  */
 public record BatchResult(boolean isApplied, long index, int failedCondition) {
 }

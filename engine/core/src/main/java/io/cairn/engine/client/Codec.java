@@ -6,31 +6,31 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Converts the values of a {@link TypedTable} to bytes and back. Any format fits through two functions:
+ * Converts the values of a {@link TypedTable} to and from bytes. Two functions are enough to adapt any format:
  *
  * <pre>{@code
  * Codec<URI> links = Codec.STRING.map(URI::toString, URI::create);
  * }</pre>
  *
- * <p>A codec is used by many threads at once, and is never given null.
+ * <p>A codec must be thread-safe. It is never passed null.
  *
- * @param <T> type of the values.
+ * @param <T> the type of the values.
  */
 public interface Codec<T> {
-    /** The array itself, without a copy. */
+    /** Passes byte arrays through without copying them. */
     Codec<byte[]> BYTES = of(Function.identity(), Function.identity());
-    /** UTF-8. A lone surrogate, or stored bytes that are not UTF-8, throw {@link IllegalArgumentException}. */
+    /** Stores strings as UTF-8. Throws {@link IllegalArgumentException} for an unpaired surrogate, or for stored bytes that are not UTF-8. */
     Codec<String> STRING = of(Utf8::encode, Utf8::decode);
-    /** Decimal digits, which is the form that {@link KeyValueTable#increment} uses. */
+    /** Stores numbers as decimal text, the format that {@link KeyValueTable#increment} uses. */
     Codec<Long> DECIMAL = STRING.map(String::valueOf, Long::valueOf);
 
-    /** @return the bytes to store. */
+    /** Converts a value to the bytes to store. */
     byte[] encode(T value);
 
-    /** @return the value that the stored bytes stand for. */
+    /** Converts stored bytes to a value. */
     T decode(byte[] bytes);
 
-    /** @return a codec that calls the two functions. */
+    /** Returns a codec that calls the two functions. */
     static <T> Codec<T> of(final Function<? super T, byte[]> encoder, final Function<byte[], ? extends T> decoder) {
         return new Codec<>() {
             @Override
@@ -46,17 +46,16 @@ public interface Codec<T> {
     }
 
     /**
-     * Binary records through chronicle-bytes. A record that leaves its fields to reflection needs
-     * {@code --add-opens java.base/java.lang.reflect=ALL-UNNAMED}.
+     * Returns a codec for chronicle-bytes objects, which calls {@code writeMarshallable} and {@code readMarshallable}. A class that relies on their
+     * default, reflective implementation needs {@code --add-opens java.base/java.lang.reflect=ALL-UNNAMED}.
      *
-     * @param factory makes an empty record, which {@code readMarshallable} then fills.
-     * @return a codec that calls {@code writeMarshallable} and {@code readMarshallable}.
+     * @param factory creates the empty object that {@code readMarshallable} fills.
      */
     static <T extends BytesMarshallable> Codec<T> marshallable(final Supplier<T> factory) {
         return new MarshallableCodec<>(factory);
     }
 
-    /** @return a codec for another type, which is stored as this one. */
+    /** Returns a codec for another type, which is converted to and from this codec's type. */
     default <U> Codec<U> map(final Function<? super U, ? extends T> toStored, final Function<? super T, ? extends U> fromStored) {
         return of(value -> encode(toStored.apply(value)), bytes -> fromStored.apply(decode(bytes)));
     }

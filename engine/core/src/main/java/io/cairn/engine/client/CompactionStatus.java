@@ -1,12 +1,12 @@
 package io.cairn.engine.client;
 
 /**
- * Progress or result of a compaction.
+ * The progress or result of a compaction.
  *
- * @param writtenBytes    of snapshots that it has written so far.
- * @param totalBytes      that it expects to write in all; an estimate until it is done.
- * @param diskBytesBefore that snapshots and log took when it began. Prepared log segments are not counted.
- * @param diskBytes       that they take now, or took when it ended.
+ * @param writtenBytes the snapshot bytes written so far.
+ * @param totalBytes the total bytes to write; an estimate until the compaction ends.
+ * @param diskBytesBefore the size of the snapshots and log when the compaction began, excluding preallocated log segments.
+ * @param diskBytes their size now, or when the compaction ended.
  */
 public record CompactionStatus(long writtenBytes, long totalBytes, long diskBytesBefore, long diskBytes) {
 }

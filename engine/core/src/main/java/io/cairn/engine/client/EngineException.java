@@ -1,22 +1,15 @@
 package io.cairn.engine.client;
 
-/**
- * The engine cannot start, or cannot go on. The message is one line: what, where, and the way out.
- */
+/** Thrown if the engine cannot start or continue. The message is one line that gives the problem and its remedy. */
 public class EngineException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * @param message what is wrong and what to do.
-     */
+    /** Creates an exception whose message gives the problem and its remedy. */
     public EngineException(final String message) {
         super(message);
     }
 
-    /**
-     * @param message what is wrong and what to do.
-     * @param cause   why.
-     */
+    /** Creates an exception with a cause, whose message gives the problem and its remedy. */
     public EngineException(final String message, final Throwable cause) {
         super(message, cause);
     }

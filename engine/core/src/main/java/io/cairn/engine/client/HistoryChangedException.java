@@ -1,8 +1,8 @@
 package io.cairn.engine.client;
 
 /**
- * A log index was taken from another history than the one that answers now. A restore and {@code cluster recover} start a new history, in which the
- * same indices name other entries. Whatever was derived from the old one has to be read again.
+ * Thrown if a log index comes from a different history than the store's current one. A restore or {@code cluster recover} starts a new history, in
+ * which the same indices refer to different entries. Data derived from the old history must be read again.
  */
 public final class HistoryChangedException extends EngineException {
     private static final long serialVersionUID = 1L;
@@ -11,9 +11,9 @@ public final class HistoryChangedException extends EngineException {
     private final long actualId;
 
     /**
-     * @param what       holds the index, such as "this watch".
-     * @param expectedId history that the index was taken from.
-     * @param actualId   history that answers now.
+     * Creates an exception that names both histories.
+     *
+     * @param what the holder of the index, such as "this watch".
      */
     public HistoryChangedException(final String what, final long expectedId, final long actualId) {
         super(what + " belongs to history " + Long.toHexString(expectedId) + ", but the store now has history " + Long.toHexString(actualId) +
@@ -22,12 +22,12 @@ public final class HistoryChangedException extends EngineException {
         this.actualId = actualId;
     }
 
-    /** @return the history that the index was taken from. */
+    /** Returns the id of the history that the index came from. */
     public long expectedId() {
         return expectedId;
     }
 
-    /** @return the history that answers now. */
+    /** Returns the id of the store's current history. */
     public long actualId() {
         return actualId;
     }

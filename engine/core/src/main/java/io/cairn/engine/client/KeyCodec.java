@@ -11,38 +11,40 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Converts keys to bytes whose unsigned order is the keys' natural order, so that scans and ranges follow it. The encodings are stored data, and
- * never change (docs/formats/keys.md). Immutable.
+ * Converts keys to bytes whose unsigned order matches the keys' natural order, so that scans and ranges follow that order. The encodings are a
+ * storage format and never change (docs/formats/keys.md). Immutable.
  *
  * <pre>{@code
  * KeyCodec<Pair<String, Instant>> byCustomer = KeyCodec.pair(KeyCodec.STRING, KeyCodec.INSTANT);
  * orders.scan(KeyCodec.STRING.startingWith("ada").reversed().limit(10));
  * }</pre>
  *
- * @param <K> type of the keys.
+ * @param <K> the type of the keys.
  */
 public final class KeyCodec<K> implements Codec<K> {
-    /** Unsigned byte order. On its own, a key must not be empty. */
+    /** Byte arrays in unsigned order. An array may be empty only as part of a tuple. */
     public static final KeyCodec<byte[]> BYTES = new KeyCodec<>(KeyParts::writeBytes, KeyParts::readBytes, Codec.of(byte[]::clone, byte[]::clone));
     /**
-     * The order of code points, which differs from {@link String#compareTo} only between U+E000 to U+FFFF and characters beyond them. On its own, a
-     * key is plain UTF-8 and must not be empty.
+     * Strings in code point order. This differs from {@link String#compareTo} only when U+E000 to U+FFFF are compared with supplementary characters.
+     * Outside a tuple, a key is plain UTF-8 and must not be empty.
      */
     public static final KeyCodec<String> STRING = BYTES.map(Utf8::encode, Utf8::decode);
-    /** Numeric order. */
+    /** Integers in numeric order. */
     public static final KeyCodec<Integer> INT = new KeyCodec<>(
         (value, out) -> KeyParts.writeNumber(value ^ Integer.MIN_VALUE, Integer.BYTES, out), in -> in.getInt() ^ Integer.MIN_VALUE, null);
-    /** Numeric order. */
+    /** Longs in numeric order. */
     public static final KeyCodec<Long> LONG = new KeyCodec<>(
         (value, out) -> KeyParts.writeNumber(value ^ Long.MIN_VALUE, Long.BYTES, out), in -> in.getLong() ^ Long.MIN_VALUE, null);
-    /** The order of {@link Double#compare}: −0.0 is before 0.0, and NaN is last. */
+    /** Doubles in the order of {@link Double#compare}: −0.0 sorts before 0.0, and NaN sorts last. */
     public static final KeyCodec<Double> DOUBLE =
         LONG.map(value -> flipIfNegative(Double.doubleToLongBits(value)), bits -> Double.longBitsToDouble(flipIfNegative(bits)));
-    /** The order of their text, as in RFC 9562, so version 7 sorts by time. {@link java.util.UUID#compareTo} differs, because it is signed. */
+    /**
+     * UUIDs in the order of their text (RFC 9562), so version 7 sorts by time. This differs from {@link java.util.UUID#compareTo}, which is signed.
+     */
     public static final KeyCodec<UUID> UUID = pair(LONG, LONG).map(
         id -> new Pair<>(id.getMostSignificantBits() ^ Long.MIN_VALUE, id.getLeastSignificantBits() ^ Long.MIN_VALUE),
         halves -> new UUID(halves.first() ^ Long.MIN_VALUE, halves.second() ^ Long.MIN_VALUE));
-    /** The order of time, to the nanosecond. */
+    /** Instants in chronological order, with nanosecond precision. */
     public static final KeyCodec<Instant> INSTANT = pair(LONG, INT).map(
         time -> new Pair<>(time.getEpochSecond(), time.getNano()), parts -> Instant.ofEpochSecond(parts.first(), parts.second()));
 
@@ -54,10 +56,10 @@ public final class KeyCodec<K> implements Codec<K> {
     public record Triple<A, B, C>(A first, B second, C third) {
     }
 
-    /** These two are for a part of a tuple, whose end must be recognisable. */
+    /** The writer and reader handle the self-delimiting encoding that is used inside a tuple. */
     private final BiConsumer<K, ByteArrayOutputStream> writer;
     private final Function<ByteBuffer, K> reader;
-    /** For a whole key; null if that is encoded like a part. */
+    /** The encoding used outside a tuple; null if it is the same as inside. */
     private final Codec<K> whole;
 
     private KeyCodec(final BiConsumer<K, ByteArrayOutputStream> writer, final Function<ByteBuffer, K> reader, final Codec<K> whole) {
@@ -70,7 +72,7 @@ public final class KeyCodec<K> implements Codec<K> {
         return bits < 0 ? bits ^ Long.MAX_VALUE : bits;
     }
 
-    /** @return a codec for keys of two parts. */
+    /** Returns a codec for keys of two parts. */
     public static <A, B> KeyCodec<Pair<A, B>> pair(final KeyCodec<A> first, final KeyCodec<B> second) {
         return new KeyCodec<>((key, out) -> {
             first.write(key.first(), out);
@@ -78,14 +80,14 @@ public final class KeyCodec<K> implements Codec<K> {
         }, in -> new Pair<>(first.reader.apply(in), second.reader.apply(in)), null);
     }
 
-    /** @return a codec for keys of three parts. */
+    /** Returns a codec for keys of three parts. */
     public static <A, B, C> KeyCodec<Triple<A, B, C>> triple(final KeyCodec<A> first, final KeyCodec<B> second, final KeyCodec<C> third) {
         return pair(pair(first, second), third).map(
             key -> new Pair<>(new Pair<>(key.first(), key.second()), key.third()),
             nested -> new Triple<>(nested.first().first(), nested.first().second(), nested.second()));
     }
 
-    /** @return a codec for another type, such as a record of yours, in the order of what it is stored as. */
+    /** Returns a codec for another type, such as your own record. Its keys sort in the order of the values they are converted to. */
     @Override
     public <U> KeyCodec<U> map(final Function<? super U, ? extends K> toStored, final Function<? super K, ? extends U> fromStored) {
         return new KeyCodec<>(
@@ -97,7 +99,11 @@ public final class KeyCodec<K> implements Codec<K> {
         return whole == null ? part(key) : whole.encode(Objects.requireNonNull(key, "key"));
     }
 
-    /** @throws IllegalArgumentException if the bytes are not a key of this codec. */
+    /**
+     * Converts stored bytes to a key.
+     *
+     * @throws IllegalArgumentException if the bytes are not a valid key for this codec.
+     */
     @Override
     public K decode(final byte[] bytes) {
         if (whole != null) {
@@ -115,17 +121,16 @@ public final class KeyCodec<K> implements Codec<K> {
         }
     }
 
-    /** @return the keys from {@code from}, inclusive, to {@code to}, exclusive. */
+    /** Returns the range from {@code from}, inclusive, to {@code to}, exclusive. */
     public KeyRange between(final K from, final K to) {
         final byte[] end = encode(to);
-        // An empty end would mean no bound, but no key is before the empty one.
+        // An empty upper bound would mean unbounded. Use the smallest valid key instead, which gives an empty range.
         return KeyRange.between(encode(from), end.length == 0 ? new byte[1] : end);
     }
 
     /**
-     * Selects tuples by their first part, for which this is the codec. A {@link #pair} selects by the first two.
-     *
-     * @return the tuples whose first part equals the given one.
+     * Returns the range of tuples whose first part equals the given value. Call it on the codec of the first part, or on a {@link #pair} to match the
+     * first two parts.
      */
     public KeyRange startingWith(final K first) {
         return KeyRange.prefix(part(first));

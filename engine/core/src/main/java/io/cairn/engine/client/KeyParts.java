@@ -5,15 +5,15 @@ import java.nio.ByteBuffer;
 
 /** Writes and reads the parts of a tuple for {@link KeyCodec}. No encoded part is a prefix of another, so tuples compare part by part. */
 final class KeyParts {
-    /** After a zero byte: the part ends here. It is less than {@link #ZERO}, so a part sorts before its extensions. */
+    /** Follows a zero byte to terminate the part. It is less than {@link #ZERO}, so a part sorts before any longer part that starts with it. */
     private static final byte END = 1;
-    /** After a zero byte: that byte belongs to the part. */
+    /** Follows a zero byte to escape it as data. */
     private static final byte ZERO = (byte)0xFF;
 
     private KeyParts() {
     }
 
-    /** Big-endian. */
+    /** Writes the low {@code lengthBytes} bytes of the value, big-endian. */
     static void writeNumber(final long value, final int lengthBytes, final ByteArrayOutputStream out) {
         for (int shift = Byte.SIZE * (lengthBytes - 1); shift >= 0; shift -= Byte.SIZE) {
             out.write((int)(value >>> shift));

@@ -1,7 +1,7 @@
 package io.cairn.engine.client;
 
 /**
- * Which keys a scan gives, in which order, and how many at most. All bounds hold at once. Immutable: every method gives a new range.
+ * The bounds, direction and row limit of a scan. A key must satisfy all bounds. Immutable: each modifier returns a new range.
  *
  * <pre>{@code
  * store.scan(KeyRange.prefix(user).reversed().limit(10));      // the last ten
@@ -10,7 +10,7 @@ package io.cairn.engine.client;
  * }</pre>
  */
 public final class KeyRange {
-    /** No limit of rows. */
+    /** The value of {@link #limit()} that means no limit. */
     public static final int UNLIMITED = 0;
 
     private static final byte[] OPEN = new byte[0];
@@ -33,61 +33,42 @@ public final class KeyRange {
         this.limit = limit;
     }
 
-    /** @return every key, in ascending order. */
+    /** Returns the range of all keys, in ascending order. */
     public static KeyRange all() {
         return ALL;
     }
 
-    /**
-     * @param prefix with which the keys begin; empty for every key.
-     * @return these keys, in ascending order.
-     */
+    /** Returns the range of keys with the given prefix, in ascending order. An empty prefix matches all keys. */
     public static KeyRange prefix(final byte[] prefix) {
         return new KeyRange(prefix.clone(), OPEN, OPEN, OPEN, false, UNLIMITED);
     }
 
-    /**
-     * @param from smallest key, inclusive; empty: from the first.
-     * @param to   largest key, exclusive; empty: through the last.
-     * @return these keys, in ascending order.
-     */
+    /** Returns the range from {@code from}, inclusive, to {@code to}, exclusive, in ascending order. An empty array means no bound. */
     public static KeyRange between(final byte[] from, final byte[] to) {
         return new KeyRange(OPEN, from.clone(), to.clone(), OPEN, false, UNLIMITED);
     }
 
-    /**
-     * @param key smallest key, inclusive; empty: from the first.
-     * @return as this, from that key.
-     */
+    /** Returns a copy with the given inclusive lower bound; empty for none. */
     public KeyRange from(final byte[] key) {
         return new KeyRange(prefix, key.clone(), to, after, reversed, limit);
     }
 
-    /**
-     * @param key largest key, exclusive; empty: through the last.
-     * @return as this, to that key.
-     */
+    /** Returns a copy with the given exclusive upper bound; empty for none. */
     public KeyRange to(final byte[] key) {
         return new KeyRange(prefix, from, key.clone(), after, reversed, limit);
     }
 
-    /**
-     * @param key last key of the page before, in the direction of the scan.
-     * @return as this, behind that key.
-     */
+    /** Returns a copy that starts after the given key in the direction of the scan. Pass the last key of the previous page. */
     public KeyRange after(final byte[] key) {
         return new KeyRange(prefix, from, to, key.clone(), reversed, limit);
     }
 
-    /** @return as this, in the other order; bounds stay what they are. */
+    /** Returns a copy with the opposite direction and the same bounds. */
     public KeyRange reversed() {
         return new KeyRange(prefix, from, to, after, !reversed, limit);
     }
 
-    /**
-     * @param rows most rows, at least 1, or {@link #UNLIMITED}.
-     * @return as this, with so many rows at most.
-     */
+    /** Returns a copy with the given maximum number of rows: at least 1, or {@link #UNLIMITED}. */
     public KeyRange limit(final int rows) {
         if (rows < 0) {
             throw new IllegalArgumentException("a scan gives at least one row, not " + rows + "; 0 for no limit");
@@ -95,32 +76,32 @@ public final class KeyRange {
         return new KeyRange(prefix, from, to, after, reversed, rows);
     }
 
-    /** @return with which every key begins; empty for no bound. */
+    /** Returns the prefix that keys must have; empty for none. */
     public byte[] prefix() {
         return prefix.clone();
     }
 
-    /** @return smallest key, inclusive; empty for no bound. */
+    /** Returns the inclusive lower bound; empty for none. */
     public byte[] from() {
         return from.clone();
     }
 
-    /** @return largest key, exclusive; empty for no bound. */
+    /** Returns the exclusive upper bound; empty for none. */
     public byte[] to() {
         return to.clone();
     }
 
-    /** @return key behind which the scan begins; empty for no bound. */
+    /** Returns the key after which the scan starts; empty for none. */
     public byte[] after() {
         return after.clone();
     }
 
-    /** @return true for descending keys. */
+    /** Returns true if the scan is in descending order. */
     public boolean isReversed() {
         return reversed;
     }
 
-    /** @return most rows, or {@link #UNLIMITED}. */
+    /** Returns the maximum number of rows, or {@link #UNLIMITED}. */
     public int limit() {
         return limit;
     }

@@ -4,36 +4,36 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * A committed change of the key-value machine.
+ * A committed change to the key-value store.
  *
- * @param index       of the command in the log; operations of one batch share it.
- * @param timestampMs log time of the command.
- * @param kind        what happened.
- * @param tableId     where; −1 for a table that is created or dropped, unless all events were requested.
- * @param key         whose value changed; the first key of a range; the name of a table.
- * @param value       of a put; the key behind a range, empty for none; empty otherwise.
- * @param number      time to live of a put in milliseconds, 0 for none; what an increment added; 0 otherwise.
+ * @param index the log index of the command; all operations of a batch have the same index.
+ * @param timestampMs the log time of the command.
+ * @param kind the type of change.
+ * @param tableId the affected table; −1 for a created or dropped table, unless all events were requested.
+ * @param key the changed key, the lower bound of a range, or the name of a table.
+ * @param value the value of a put, or the exclusive upper bound of a range (empty for none); otherwise empty.
+ * @param number the time to live of a put in milliseconds (0 for none), or the delta of an increment; otherwise 0.
  */
 public record KeyValueChange(long index, long timestampMs, Kind kind, int tableId, byte[] key, byte[] value, long number) {
-    /** What happened. */
+    /** The type of a change. */
     public enum Kind {
-        /** The key has the value now. */
+        /** The key was set to the value. */
         PUT,
-        /** The key is gone. */
+        /** The key was deleted. */
         DELETE,
-        /** All keys of the range are gone. Only a command as it was logged has a limit, in {@code number}: then that many at most. */
+        /** The keys in a range were deleted. In an unfiltered logged command, a positive {@code number} is the maximum number of keys to delete. */
         DELETE_RANGE,
-        /** A number was added to the one under the key. */
+        /** A delta was added to the key's numeric value. */
         INCREMENT,
-        /** A table came into being. */
+        /** A table was created. */
         CREATE_TABLE,
-        /** A table is gone, with all that was in it. */
+        /** A table and all its keys were dropped. */
         DROP_TABLE,
         /** The key was removed because its time to live had passed. Reported only if all events were requested. */
         EXPIRE
     }
 
-    /** @return log time at which the key of a put expires; {@link Long#MAX_VALUE} if it never does, and for other kinds. */
+    /** Returns the log time at which a put's key expires; {@link Long#MAX_VALUE} if it never expires or this is not a put. */
     public long expiryMs() {
         if (kind != Kind.PUT || number == 0) {
             return Long.MAX_VALUE;

@@ -1,41 +1,30 @@
 package io.cairn.engine.client;
 
-/**
- * A request was refused, or its outcome is unknown.
- */
+/** Thrown if a request was rejected or its outcome is unknown. */
 public final class KeyValueException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final int status;
 
-    /**
-     * @param status see {@link ReplyStatus}.
-     */
+    /** Creates an exception with the standard message for a {@link ReplyStatus}. */
     public KeyValueException(final int status) {
         super(ReplyStatus.name(status) + ": " + ReplyStatus.explain(status));
         this.status = status;
     }
 
-    /**
-     * @param status  see {@link ReplyStatus}.
-     * @param message what happened and what to do.
-     */
+    /** Creates an exception with a {@link ReplyStatus} and a message that gives the problem and its remedy. */
     public KeyValueException(final int status, final String message) {
         super(ReplyStatus.name(status) + ": " + message);
         this.status = status;
     }
 
-    /**
-     * The same refusal, seen by the thread that waited for it.
-     *
-     * @param cause as it came in.
-     */
+    /** Wraps an exception from another thread, so that the stack trace shows the caller that waited for the request. */
     public KeyValueException(final KeyValueException cause) {
         super(cause.getMessage(), cause);
         this.status = cause.status;
     }
 
-    /** @return see {@link ReplyStatus}. */
+    /** Returns the {@link ReplyStatus} code. */
     public int status() {
         return status;
     }

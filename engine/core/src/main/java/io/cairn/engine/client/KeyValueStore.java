@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * A key-value store with blocking calls and futures, safe for use by any number of threads. Embedded engines and (remote)
- * clusters offer this same interface. The store is its own default table; named ones are created and opened here.
+ * A thread-safe key-value store with blocking and asynchronous operations. Embedded engines and remote clients both implement it. The store itself
+ * acts as the default table, and also creates and opens named tables.
  *
  * <pre>{@code
  * KeyValueTable users = store.createTable("users");
@@ -15,12 +15,12 @@ import java.util.function.Function;
  * store.write(new WriteBatch().ifAbsent(users.id(), other).put(users.id(), other, profile).delete(users.id(), id));
  * }</pre>
  *
- * <p>Every command runs in a session, so that it takes effect once. An expired session is reopened automatically.
+ * <p>Every command runs in a session, so it takes effect at most once even if it is retried. An expired session is reopened automatically.
  *
- * <p>Errors: see {@link KeyValueTable}. Once the engine is closed or has failed, everything answers {@link ReplyStatus#CLOSED}.
+ * <p>Errors are described in {@link KeyValueTable}. Once the engine is closed or has failed, every operation fails with {@link ReplyStatus#CLOSED}.
  */
 public interface KeyValueStore extends KeyValueTable, AutoCloseable {
-    /** Name of the default table, which is always there. */
+    /** The name of the default table, which always exists. */
     String DEFAULT_TABLE = "default";
 
     @Override
@@ -34,114 +34,86 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     }
 
     /**
-     * Open a named table.
+     * Opens an existing table.
      *
-     * @param name of the table; {@link #DEFAULT_TABLE} for the default table.
-     * @return the table.
-     * @throws KeyValueException {@code UNKNOWN_TABLE} when it was not created.
+     * @param name the table's name, or {@link #DEFAULT_TABLE}.
+     * @throws KeyValueException with {@code UNKNOWN_TABLE} if the table does not exist.
      */
     default KeyValueTable table(final String name) {
         return await(tableAsync(name));
     }
 
     /**
-     * Create a named table, or open it if it exists.
+     * Creates a named table, or opens it if it exists.
      *
      * @param name 1 to 64 printable ASCII characters, not beginning with {@code $}.
-     * @return the table.
      */
     default KeyValueTable createTable(final String name) {
         return await(createTableAsync(name));
     }
 
     /**
-     * Remove a named table and all its keys. The default table stays.
+     * Drops a named table and all its keys. The default table cannot be dropped.
      *
-     * @param name of the table.
-     * @return true if it existed.
+     * @return true if the table existed.
      */
     default boolean dropTable(final String name) {
         return await(dropTableAsync(name));
     }
 
-    /** @return names of all tables, the default table first, then in the order in which they were created. */
+    /** Returns the names of all tables: the default table first, then the others in order of creation. */
     default List<String> tableNames() {
         return await(tableNamesAsync());
     }
 
     /**
-     * Write a batch atomically.
+     * Writes a batch atomically. The batch may span tables, and is copied before the call returns.
      *
-     * @param batch of any tables; copied before the call returns.
-     * @return whether it took effect, and which condition did not hold otherwise.
+     * @return whether the batch was applied and, if not, which condition failed.
      */
     default BatchResult write(final WriteBatch batch) {
         return await(writeAsync(batch));
     }
 
-    /**
-     * As {@link #table}.
-     *
-     * @param name of the table.
-     * @return completes with the table.
-     */
+    /** Asynchronous form of {@link #table}. */
     CompletableFuture<KeyValueTable> tableAsync(String name);
 
-    /**
-     * As {@link #createTable}.
-     *
-     * @param name of the table.
-     * @return completes with the table.
-     */
+    /** Asynchronous form of {@link #createTable}. */
     CompletableFuture<KeyValueTable> createTableAsync(String name);
 
-    /**
-     * As {@link #dropTable}.
-     *
-     * @param name of the table.
-     * @return completes with whether it existed.
-     */
+    /** Asynchronous form of {@link #dropTable}. */
     CompletableFuture<Boolean> dropTableAsync(String name);
 
-    /**
-     * As {@link #tableNames}.
-     *
-     * @return completes with the names.
-     */
+    /** Asynchronous form of {@link #tableNames}. */
     CompletableFuture<List<String>> tableNamesAsync();
 
-    /**
-     * As {@link #write}.
-     *
-     * @param batch of any tables.
-     * @return completes with its result.
-     */
+    /** Asynchronous form of {@link #write}. */
     CompletableFuture<BatchResult> writeAsync(WriteBatch batch);
 
     /**
-     * Runs a serializable, optimistic transaction over any keys and tables. If something that the body read has changed by the time of the commit,
-     * the body runs again, up to 64 times. So it must have no other side effects. An attempt that is going to be repeated may see values of different
-     * moments; its result or exception is discarded. An exception of any other attempt aborts the transaction.
-     * <p>
-     * Transactions of one engine or {@code CairnClient} that contend for a key take turns, oldest first. An attempt that writes nothing logs nothing
-     * and may read any amount; if its reads may span versions, it runs again on a pinned one, as {@link #iterate} uses. If no member can pin one,
-     * it logs its reads as conditions instead.
+     * Runs a serializable, optimistic transaction over any keys and tables. If data that the body read has changed by commit time, the body runs
+     * again, up to 64 times, so it must have no other side effects. An attempt that will be retried may see inconsistent values; its result or
+     * exception is discarded. An exception from any other attempt aborts the transaction.
      *
-     * @param body gets the default table; {@link Transaction#table} gives the others.
-     * @param <T>  type of the result.
-     * @return what the body returned in the attempt that committed.
-     * @throws KeyValueException {@code NOT_MATCHED} if every attempt conflicted, or after 60 s of waiting for its turn; otherwise as {@link #write}.
-     * @throws IllegalStateException if it is called inside the body of another transaction on the same engine or cluster.
+     * <p>Transactions of one engine or {@code CairnClient} that contend for a key are queued, oldest first. A read-only attempt logs nothing and may
+     * read any amount of data. If its reads may have seen different versions, it runs again on a pinned version, like the one {@link #iterate} uses.
+     * If no member can pin a version, it validates its reads by logging them as conditions.
+     *
+     * @param body receives the default table; {@link Transaction#table} gives access to the others.
+     * @param <T> the type of the result.
+     * @return the body's result in the attempt that committed.
+     * @throws KeyValueException with {@code NOT_MATCHED} if every attempt conflicted, or after 60 s in the queue; otherwise as for {@link #write}.
+     * @throws IllegalStateException if called inside another transaction on the same engine or cluster.
      */
     default <T> T transaction(final Function<Transaction, T> body) {
         throw new UnsupportedOperationException("this store has no transactions");
     }
 
     /**
-     * Waits until every write that was acknowledged, or made through this store, is fsynced on this node or on a majority of the cluster. Needed
+     * Waits until all acknowledged writes, and all writes made through this store, are fsynced on this node or on a majority of the cluster. Needed
      * only with {@code durability=os} or {@code interval}.
      *
-     * @return the log index up to which everything is durable.
+     * @return the log index up to which all entries are durable.
      */
     default long sync() {
         throw new UnsupportedOperationException("this store cannot sync");

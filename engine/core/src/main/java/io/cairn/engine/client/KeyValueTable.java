@@ -10,35 +10,27 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * One ordered table of keys and values. Keys are compared as unsigned bytes; they have 1 to 32,768 bytes, values up to a configured limit (1 MiB by
- * default). Every operation exists twice: blocking, and with a future.
+ * An ordered table of keys and values. Keys have 1 to 32,768 bytes and are compared as unsigned bytes. Values are limited by configuration, to 1 MiB
+ * by default. Operations have a blocking form and an asynchronous form that returns a future.
  *
- * <p>Threads: any number. Arrays belong to the caller, and are not read once the method has returned or thrown, even if its future is incomplete.
- * Commands of one thread take effect in the order in which it made them. Reads are linearizable: they see every command that was answered before
- * they were made.
+ * <p>Thread-safe. The caller may reuse its arrays as soon as a method returns or throws, even if the future is incomplete. The commands of one thread
+ * take effect in the order they were made. Reads are linearizable: they see every command acknowledged before they began.
  *
- * <p>A time to live is counted in log time from the command on: a key that has expired is absent for every later operation. A command that
- * sets a key without one removes the earlier time to live; {@link #increment} keeps it.
+ * <p>A time to live is measured in log time, starting at the command. An expired key is absent for all later operations. Setting a key without a time
+ * to live removes its previous one, except that {@link #increment} keeps it.
  *
- * <p>Errors: {@link KeyValueException} with a {@link ReplyStatus}, thrown by the blocking form, the cause of a failed future otherwise. Except for
- * {@link ReplyStatus#UNKNOWN} and {@link ReplyStatus#RESULT_DROPPED} it means that nothing was done. A table that was dropped answers {@code
- * UNKNOWN_TABLE} through its old handles, also when one of the same name is created again.
+ * <p>On error, the blocking form throws a {@link KeyValueException} with a {@link ReplyStatus}, and the asynchronous form fails its future with it.
+ * The request had no effect unless the status is {@link ReplyStatus#UNKNOWN} or {@link ReplyStatus#RESULT_DROPPED}. Handles of a dropped table fail
+ * with {@code UNKNOWN_TABLE}, even if a table with the same name is created later.
  */
 public interface KeyValueTable {
     /**
-     * A key and its value. Rows are equal if their contents are.
+     * A key, its value and its expiry. Rows are compared by content.
      *
-     * @param key      bytes of the key.
-     * @param value    bytes of the value.
-     * @param expiryMs log time at which it expires, in milliseconds since the epoch; {@link Long#MAX_VALUE}: never.
+     * @param expiryMs the log time at which the key expires, in milliseconds since the epoch; {@link Long#MAX_VALUE} for never.
      */
     record Row(byte[] key, byte[] value, long expiryMs) {
-        /**
-         * A row that never expires.
-         *
-         * @param key   bytes of the key.
-         * @param value bytes of the value.
-         */
+        /** Creates a row that never expires. */
         public Row(final byte[] key, final byte[] value) {
             this(key, value, Long.MAX_VALUE);
         }
@@ -55,362 +47,238 @@ public interface KeyValueTable {
     }
 
     /**
-     * Part of a scan.
+     * One page of a scan.
      *
-     * @param rows    in the order of the scan.
-     * @param hasMore true when there are rows after the last one: ask again with {@link KeyRange#after}.
+     * @param rows the rows, in scan order.
+     * @param hasMore true if more rows follow; continue with {@link KeyRange#after}.
      */
     record Page(List<Row> rows, boolean hasMore) {
     }
 
     /**
-     * What a bounded removal did.
+     * The outcome of a range delete with a limit.
      *
-     * @param removed keys.
-     * @param hasMore true when the bound was reached with keys of the range left: ask again.
+     * @param removed the number of keys deleted.
+     * @param hasMore true if the limit was reached and keys remain in the range.
      */
     record RangeRemoval(long removed, boolean hasMore) {
     }
 
-    /** @return name of the table. */
+    /** Returns the table's name. */
     String name();
 
-    /** @return id of the table, for {@link WriteBatch} and {@link AsyncKeyValue} of the same engine or cluster; 0 for the default table. */
+    /**
+     * Returns the table's id, for use with {@link WriteBatch} and {@link AsyncKeyValue} on the same engine or cluster. The default table has id 0.
+     */
     int id();
 
-    /** @return the exact number of keys, without those that have expired. */
+    /** Returns the exact number of keys, excluding expired ones. */
     default long count() {
         return call(KeyValueTable::countAsync);
     }
 
-    /** @return as {@link #count}. */
+    /** Asynchronous form of {@link #count}. */
     default CompletableFuture<Long> countAsync() {
         throw new UnsupportedOperationException("this table cannot count its keys");
     }
 
     /**
-     * Set a key.
+     * Sets the value of a key, and returns once the write is committed with the configured durability.
      *
-     * @param key   bytes.
-     * @param value bytes.
-     * @return log index of the command, once it is committed by the configured durability.
+     * @return the log index of the command.
      */
     default long put(final byte[] key, final byte[] value) {
         return call(table -> table.putAsync(key, value));
     }
 
     /**
-     * Set a key that expires.
+     * Sets the value of a key with a time to live.
      *
-     * @param key        bytes.
-     * @param value      bytes.
-     * @param timeToLive at least a millisecond, or {@link Duration#ZERO} for never.
-     * @return log index of the command.
+     * @param timeToLive at least one millisecond, or {@link Duration#ZERO} for no expiry.
+     * @return the log index of the command.
      */
     default long put(final byte[] key, final byte[] value, final Duration timeToLive) {
         return call(table -> table.putAsync(key, value, timeToLive));
     }
 
     /**
-     * Set a key if it is absent.
+     * Sets a key if it is absent.
      *
-     * @param key   bytes.
-     * @param value bytes.
-     * @return true when it was set.
+     * @return true if the key was set.
      */
     default boolean putIfAbsent(final byte[] key, final byte[] value) {
         return call(table -> table.putIfAbsentAsync(key, value, Duration.ZERO));
     }
 
     /**
-     * Set a key that expires, if it is absent.
+     * Sets a key with a time to live if it is absent.
      *
-     * @param key        bytes.
-     * @param value      bytes.
-     * @param timeToLive at least a millisecond, or {@link Duration#ZERO} for never.
-     * @return true when it was set.
+     * @param timeToLive at least one millisecond, or {@link Duration#ZERO} for no expiry.
+     * @return true if the key was set.
      */
     default boolean putIfAbsent(final byte[] key, final byte[] value, final Duration timeToLive) {
         return call(table -> table.putIfAbsentAsync(key, value, timeToLive));
     }
 
-    /**
-     * Read a key.
-     *
-     * @param key bytes.
-     * @return the value, or null if the key is absent.
-     */
+    /** Returns the value of a key, or null if the key is absent. */
     default byte[] get(final byte[] key) {
         return call(table -> table.getAsync(key));
     }
 
     /**
-     * Reads many keys. Each group of 1,024 keys, or 32 KiB of keys, comes from one version of the state, whatever the size of its values. If they
-     * do not fit one reply while the state is changing, the read pins a version, as {@link #iterate} does.
+     * Reads many keys. Each group of 1,024 keys, or 32 KiB of keys, is read from one version of the state, regardless of the size of the values. If
+     * the values exceed one reply while the state is changing, the read pins a version, as {@link #iterate} does.
      *
-     * @param keys in any order; one may occur twice.
+     * @param keys the keys, in any order; duplicates are allowed.
      * @return a value for each key, in the same order; null for an absent key.
      */
     default List<byte[]> multiGet(final List<byte[]> keys) {
         return call(table -> table.multiGetAsync(keys));
     }
 
-    /**
-     * Read a key and when it expires.
-     *
-     * @param key bytes.
-     * @return the row, or null if the key is absent.
-     */
+    /** Returns the value and expiry of a key, or null if the key is absent. */
     default Row getRow(final byte[] key) {
         return call(table -> table.getRowAsync(key));
     }
 
     /**
-     * Delete a key.
+     * Deletes a key.
      *
-     * @param key bytes.
-     * @return true if it existed.
+     * @return true if the key existed.
      */
     default boolean delete(final byte[] key) {
         return call(table -> table.deleteAsync(key));
     }
 
     /**
-     * Delete every key of a range, atomically. Nothing else is applied meanwhile, so for a range of very many keys use the bounded form.
+     * Deletes all keys in a range atomically. No other command is applied meanwhile, so use the form with a limit for very large ranges.
      *
-     * @param from smallest key, inclusive; empty: from the first.
-     * @param to   largest key, exclusive; empty: through the last.
-     * @return keys removed.
+     * @param from the inclusive lower bound; empty for none.
+     * @param to the exclusive upper bound; empty for none.
+     * @return the number of keys deleted.
      */
     default long deleteRange(final byte[] from, final byte[] to) {
         return call(table -> table.deleteRangeAsync(from, to, 0)).removed();
     }
 
     /**
-     * Delete keys of a range in ascending order, a bounded number at a time.
+     * Deletes a limited number of keys in a range, in ascending order.
      *
-     * @param from    smallest key, inclusive; empty: from the first.
-     * @param to      largest key, exclusive; empty: through the last.
-     * @param keysMax maximum number of keys to remove; 0: all.
-     * @return what was removed, and whether there is more.
+     * @param from the inclusive lower bound; empty for none.
+     * @param to the exclusive upper bound; empty for none.
+     * @param keysMax the maximum number of keys to delete; 0 for no limit.
+     * @return the number of keys deleted, and whether any remain.
      */
     default RangeRemoval deleteRange(final byte[] from, final byte[] to, final int keysMax) {
         return call(table -> table.deleteRangeAsync(from, to, keysMax));
     }
 
     /**
-     * Set a key if it has the expected value.
+     * Sets a key if it has the expected value.
      *
-     * @param key      bytes.
-     * @param expected value it must have; null for "must be absent".
-     * @param value    new value.
-     * @return true when it was set.
+     * @param expected the required value; null if the key must be absent.
+     * @return true if the key was set.
      */
     default boolean compareAndSet(final byte[] key, final byte[] expected, final byte[] value) {
         return call(table -> table.compareAndSetAsync(key, expected, value));
     }
 
     /**
-     * Set a key that expires, if it has the expected value.
+     * Sets a key with a time to live if it has the expected value.
      *
-     * @param key        bytes.
-     * @param expected   value it must have; null for "must be absent".
-     * @param value      new value.
-     * @param timeToLive at least a millisecond, or {@link Duration#ZERO} for never.
-     * @return true when it was set.
+     * @param expected the required value; null if the key must be absent.
+     * @param timeToLive at least one millisecond, or {@link Duration#ZERO} for no expiry.
+     * @return true if the key was set.
      */
     default boolean compareAndSet(final byte[] key, final byte[] expected, final byte[] value, final Duration timeToLive) {
         return call(table -> table.compareAndSetAsync(key, expected, value, timeToLive));
     }
 
     /**
-     * Add to a decimal 64-bit integer; an absent key counts as 0.
+     * Atomically adds to a 64-bit integer stored as decimal text. An absent key counts as 0.
      *
-     * @param key   bytes.
-     * @param delta to add.
-     * @return the sum.
+     * @return the new value.
      */
     default long increment(final byte[] key, final long delta) {
         return call(table -> table.incrementAsync(key, delta));
     }
 
-    /**
-     * The rows whose keys start with a prefix, in order.
-     *
-     * @param prefix bytes; empty for all keys.
-     * @param limit  maximum number of rows.
-     * @return the rows.
-     */
+    /** Returns up to {@code limit} rows whose keys have the given prefix, in key order. An empty prefix matches all keys. */
     default List<Row> scan(final byte[] prefix, final int limit) {
         return call(table -> table.scanAsync(prefix, limit));
     }
 
     /**
-     * The rows of a range. They come in as many pages as it takes, each of them linearizable by itself; commands between two pages may be seen
-     * by the later one. For a consistent view of the whole range use {@link #iterate}.
-     *
-     * @param range bounds, order, limit.
-     * @return the rows, all in memory.
+     * Reads all rows of a range into memory. The rows are fetched in pages. Each page is linearizable, but a later page may see commands that an
+     * earlier one did not. For a consistent view of the whole range, use {@link #iterate}.
      */
     default List<Row> scan(final KeyRange range) {
         return call(table -> table.scanAsync(range));
     }
 
     /**
-     * Iterates over a range of any size in a consistent view: the state as of this call. The view is held by this process or by a cluster member; if
-     * that member fails, the iterator throws, and a new iterator sees a later state.
-     *
-     * @param range bounds, order, limit.
-     * @return an iterator; close it.
+     * Returns an iterator over a range of any size, which sees the state as of this call. The caller must close it. The state is pinned by this
+     * process or by a cluster member. If that member fails, the iterator throws, and a new iterator sees a later state.
      */
     default RowIterator iterate(final KeyRange range) {
         throw new UnsupportedOperationException("this table holds no versions of its state");
     }
 
-    /**
-     * As many rows of a range as fit in one reply, read atomically.
-     *
-     * @param range bounds, order, limit.
-     * @return the page; it has at least one row where the range has one.
-     */
+    /** Atomically reads as many rows of a range as fit in one reply. The page has at least one row unless the range is empty. */
     default Page page(final KeyRange range) {
         return call(table -> table.pageAsync(range));
     }
 
-    /**
-     * As {@link #put(byte[], byte[])}.
-     *
-     * @param key   bytes.
-     * @param value bytes.
-     * @return completes with the log index.
-     */
+    /** Asynchronous form of {@link #put(byte[], byte[])}. */
     default CompletableFuture<Long> putAsync(final byte[] key, final byte[] value) {
         return putAsync(key, value, Duration.ZERO);
     }
 
-    /**
-     * As {@link #put(byte[], byte[], Duration)}.
-     *
-     * @param key        bytes.
-     * @param value      bytes.
-     * @param timeToLive at least a millisecond, or {@link Duration#ZERO} for never.
-     * @return completes with the log index.
-     */
+    /** Asynchronous form of {@link #put(byte[], byte[], Duration)}. */
     CompletableFuture<Long> putAsync(byte[] key, byte[] value, Duration timeToLive);
 
-    /**
-     * As {@link #putIfAbsent(byte[], byte[], Duration)}.
-     *
-     * @param key        bytes.
-     * @param value      bytes.
-     * @param timeToLive at least a millisecond, or {@link Duration#ZERO} for never.
-     * @return completes with whether it was set.
-     */
+    /** Asynchronous form of {@link #putIfAbsent(byte[], byte[], Duration)}. */
     CompletableFuture<Boolean> putIfAbsentAsync(byte[] key, byte[] value, Duration timeToLive);
 
-    /**
-     * As {@link #get}.
-     *
-     * @param key bytes.
-     * @return completes with the value or null.
-     */
+    /** Asynchronous form of {@link #get}. */
     CompletableFuture<byte[]> getAsync(byte[] key);
 
-    /**
-     * As {@link #multiGet}.
-     *
-     * @param keys in any order.
-     * @return completes with a value or null for each.
-     */
+    /** Asynchronous form of {@link #multiGet}. */
     default CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
         final List<CompletableFuture<byte[]>> values = keys.stream().map(this::getAsync).toList();
         return CompletableFuture.allOf(values.toArray(new CompletableFuture<?>[0]))
             .thenApply(all -> values.stream().map(CompletableFuture::join).collect(Collectors.toCollection(ArrayList::new)));
     }
 
-    /**
-     * As {@link #getRow}.
-     *
-     * @param key bytes.
-     * @return completes with the row or null.
-     */
+    /** Asynchronous form of {@link #getRow}. */
     CompletableFuture<Row> getRowAsync(byte[] key);
 
-    /**
-     * As {@link #delete}.
-     *
-     * @param key bytes.
-     * @return completes with whether it existed.
-     */
+    /** Asynchronous form of {@link #delete}. */
     CompletableFuture<Boolean> deleteAsync(byte[] key);
 
-    /**
-     * As {@link #deleteRange(byte[], byte[], int)}.
-     *
-     * @param from    smallest key, inclusive; empty: from the first.
-     * @param to      largest key, exclusive; empty: through the last.
-     * @param keysMax maximum number of keys to remove; 0: all.
-     * @return completes with what was removed.
-     */
+    /** Asynchronous form of {@link #deleteRange(byte[], byte[], int)}. */
     CompletableFuture<RangeRemoval> deleteRangeAsync(byte[] from, byte[] to, int keysMax);
 
-    /**
-     * As {@link #compareAndSet(byte[], byte[], byte[])}.
-     *
-     * @param key      bytes.
-     * @param expected bytes or null.
-     * @param value    bytes.
-     * @return completes with whether it was set.
-     */
+    /** Asynchronous form of {@link #compareAndSet(byte[], byte[], byte[])}. */
     default CompletableFuture<Boolean> compareAndSetAsync(final byte[] key, final byte[] expected, final byte[] value) {
         return compareAndSetAsync(key, expected, value, Duration.ZERO);
     }
 
-    /**
-     * As {@link #compareAndSet(byte[], byte[], byte[], Duration)}.
-     *
-     * @param key        bytes.
-     * @param expected   bytes or null.
-     * @param value      bytes.
-     * @param timeToLive at least a millisecond, or {@link Duration#ZERO} for never.
-     * @return completes with whether it was set.
-     */
+    /** Asynchronous form of {@link #compareAndSet(byte[], byte[], byte[], Duration)}. */
     CompletableFuture<Boolean> compareAndSetAsync(byte[] key, byte[] expected, byte[] value, Duration timeToLive);
 
-    /**
-     * As {@link #increment}.
-     *
-     * @param key   bytes.
-     * @param delta to add.
-     * @return completes with the sum.
-     */
+    /** Asynchronous form of {@link #increment}. */
     CompletableFuture<Long> incrementAsync(byte[] key, long delta);
 
-    /**
-     * As {@link #page}.
-     *
-     * @param range bounds, order, limit.
-     * @return completes with the page.
-     */
+    /** Asynchronous form of {@link #page}. */
     CompletableFuture<Page> pageAsync(KeyRange range);
 
-    /**
-     * As {@link #scan(byte[], int)}.
-     *
-     * @param prefix bytes.
-     * @param limit  maximum number of rows.
-     * @return completes with the rows.
-     */
+    /** Asynchronous form of {@link #scan(byte[], int)}. */
     default CompletableFuture<List<Row>> scanAsync(final byte[] prefix, final int limit) {
         return scanAsync(KeyRange.prefix(prefix).limit(limit));
     }
 
-    /**
-     * As {@link #scan(KeyRange)}.
-     *
-     * @param range bounds, order, limit.
-     * @return completes with the rows.
-     */
+    /** Asynchronous form of {@link #scan(KeyRange)}. */
     default CompletableFuture<List<Row>> scanAsync(final KeyRange range) {
         Objects.requireNonNull(range, "range");
         final CompletableFuture<List<Row>> result = new CompletableFuture<>();
@@ -419,22 +287,17 @@ public interface KeyValueTable {
     }
 
     /**
-     * Wait for a future of this table or its store. In invoker mode the caller does the engine's work meanwhile.
+     * Waits for a future of this table or its store, and returns its result. In invoker mode the caller drives the engine while it waits.
      *
-     * @param future of this table or its store.
-     * @param <T>    its result.
-     * @return the result.
-     * @throws KeyValueException when the request was refused, its outcome is unknown, or the caller was interrupted.
+     * @throws KeyValueException if the request was rejected, its outcome is unknown, or the caller was interrupted.
      */
     <T> T await(CompletableFuture<T> future);
 
     /**
-     * Makes a request and waits for its answer; the blocking operations do. Knowing that the caller will wait lets an engine on few cores run its
-     * duty cycle on the calling thread.
+     * Makes a request and waits for its result. The blocking operations are built on this method. Because the caller is known to wait, an engine on
+     * few cores can run its duty cycle on the calling thread.
      *
-     * @param request made of the table that it is given.
-     * @param <T>     of the answer.
-     * @return the answer.
+     * @param request makes one asynchronous request on the table passed to it.
      */
     default <T> T call(final Function<KeyValueTable, CompletableFuture<T>> request) {
         return await(request.apply(this));

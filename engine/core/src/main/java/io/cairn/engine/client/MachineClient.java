@@ -3,70 +3,51 @@ package io.cairn.engine.client;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The comfortable way to a state machine of one's own: commands and queries are bytes that the machine understands. Safe for any number of
- * threads; commands of one thread take effect in the order in which it made them, exactly once; queries are linearizable.
+ * A thread-safe client of a custom state machine, whose commands and queries are byte arrays in the machine's own format. The commands of one thread
+ * take effect exactly once, in the order they were made. Queries are linearizable.
  *
- * <p>Errors: {@link KeyValueException} with a {@link ReplyStatus} for a refusal (nothing was done) and for an unknown outcome. The statuses that
- * the machine itself gives, from {@code ApplyStatus.USER_FIRST} up and from {@code ApplyStatus.USER_ERROR_FIRST} down, are answers and not errors.
+ * <p>A rejected request, which had no effect, or an unknown outcome is reported as a {@link KeyValueException} with a {@link ReplyStatus}. The
+ * machine's own statuses ({@code ApplyStatus.USER_FIRST} and above, {@code ApplyStatus.USER_ERROR_FIRST} and below) are returned in the
+ * {@link Answer}.
  */
 public interface MachineClient extends AutoCloseable {
     /**
-     * What the machine answered.
+     * The state machine's reply.
      *
-     * @param status 0, or a status of the machine's own.
-     * @param index  log index of a command; applied index a query was answered at.
-     * @param body   bytes of the answer.
+     * @param status 0, or a status that the machine defines.
+     * @param index the log index of a command, or the applied index at which a query ran.
+     * @param body the bytes that the machine wrote.
      */
     record Answer(int status, long index, byte[] body) {
     }
 
     /**
-     * Log and apply a command.
-     *
-     * @param command bytes; copied before the call returns.
-     * @return the machine's answer, once the command is committed by the configured durability.
+     * Sends a command, and returns the reply once it is committed with the configured durability and applied. The array is copied before the call
+     * returns.
      */
     default Answer command(final byte[] command) {
         return await(commandAsync(command));
     }
 
-    /**
-     * Ask.
-     *
-     * @param query bytes; copied before the call returns.
-     * @return the machine's answer.
-     */
+    /** Sends a query and returns the reply. The array is copied before the call returns. */
     default Answer query(final byte[] query) {
         return await(queryAsync(query));
     }
 
-    /**
-     * As {@link #command}.
-     *
-     * @param command bytes.
-     * @return completes with the answer.
-     */
+    /** Asynchronous form of {@link #command}. */
     CompletableFuture<Answer> commandAsync(byte[] command);
 
-    /**
-     * As {@link #query}.
-     *
-     * @param query bytes.
-     * @return completes with the answer.
-     */
+    /** Asynchronous form of {@link #query}. */
     CompletableFuture<Answer> queryAsync(byte[] query);
 
     /**
-     * Wait for a future of this client. In invoker mode the caller does the engine's work meanwhile.
+     * Waits for a future of this client, and returns its result. In invoker mode the caller drives the engine while it waits.
      *
-     * @param future of this client.
-     * @param <T>    its result.
-     * @return the result.
-     * @throws KeyValueException when the request was refused, its outcome is unknown, or the caller was interrupted.
+     * @throws KeyValueException if the request was rejected, its outcome is unknown, or the caller was interrupted.
      */
     <T> T await(CompletableFuture<T> future);
 
-    /** Wait for what is in flight, close the session, leave; the engine stays open. */
+    /** Waits for requests in flight and closes this client; the engine stays open. */
     @Override
     void close();
 }

@@ -6,7 +6,7 @@ import net.openhft.chronicle.core.io.IORuntimeException;
 
 import java.util.function.Supplier;
 
-/** See {@link Codec#marshallable}. It is a class of its own so that other codecs do not load chronicle-bytes. */
+/** Implements {@link Codec#marshallable}. It is a separate class so that other codecs do not load chronicle-bytes. */
 final class MarshallableCodec<T extends BytesMarshallable> implements Codec<T> {
     private final Supplier<T> factory;
 
@@ -43,7 +43,7 @@ final class MarshallableCodec<T extends BytesMarshallable> implements Codec<T> {
         }
     }
 
-    /** chronicle-bytes wraps the refusal of a field that it may not access. */
+    /** Turns a reflective access failure, which chronicle-bytes wraps in another exception, into a message with the remedy. */
     private static void checkAccess(final Throwable error) {
         if (error.getCause() instanceof IllegalAccessException denied) {
             throw new IllegalStateException(denied.getMessage() + ": implement writeMarshallable and readMarshallable, or start the JVM with " +

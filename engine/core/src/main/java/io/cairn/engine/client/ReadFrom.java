@@ -2,24 +2,22 @@ package io.cairn.engine.client;
 
 import java.util.Locale;
 
-/**
- * Who answers the queries of a client of another process.
- */
+/** Selects which cluster members may serve a remote client's queries. */
 public enum ReadFrom {
-    /** The member that leads; the same client may send commands. */
+    /** The leader serves queries. This is the only choice that also allows commands. */
     LEADER,
     /**
-     * Any member that knows a leader, learners included; the client reads only. Reads are linearizable all the same: the member asks the leader how
-     * far everything was committed, shares that question among all reads that wait, and answers once it has applied so much (dissertation §6.4).
+     * Any member that knows the leader serves queries, including learners. The client is read-only. Reads are still linearizable: the member requests
+     * one read index from the leader for all waiting reads, and replies once it has applied that index (Raft dissertation §6.4).
      */
     ANY,
     /**
-     * Any member, from what it has applied, confirmed by nobody: what is read may be old, by as much as that member lags, and a second read from
-     * another member may be older than the first. The index in the reply says how far the member was. The client reads only.
+     * Any member serves queries from its applied state, without contacting the leader. The client is read-only. Reads are stale by that member's lag,
+     * and may go back in time after a switch to another member. Each reply carries the member's applied index.
      */
     LOCAL;
 
-    /** @return the name, as options spell it. */
+    /** Returns the lower-case name that command-line options use. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

@@ -2,20 +2,16 @@ package io.cairn.engine.client;
 
 import org.agrona.DirectBuffer;
 
-/**
- * Takes the answers of an {@link AsyncKeyValue}, on the thread that polls it.
- */
+/** Receives the replies of an {@link AsyncKeyValue}, on the polling thread. */
 @FunctionalInterface
 public interface ReplyHandler {
     /**
-     * One request was answered.
+     * Called once for each request.
      *
-     * @param correlationId what the request returned.
-     * @param status        see {@link ReplyStatus}.
-     * @param index         log index of a command; applied index a query was answered at; −1 when refused.
-     * @param buffer        holds the body; valid during the call only.
-     * @param offset        of the body.
-     * @param length        of the body in bytes.
+     * @param correlationId the id that the request method returned.
+     * @param status a {@link ReplyStatus} code.
+     * @param index the log index of a command, or the applied index at which a query ran; −1 if the request was rejected.
+     * @param buffer holds the body of the reply; valid only during this call.
      */
     void onReply(long correlationId, int status, long index, DirectBuffer buffer, int offset, int length);
 }

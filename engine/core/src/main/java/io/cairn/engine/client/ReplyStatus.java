@@ -3,46 +3,43 @@ package io.cairn.engine.client;
 import io.cairn.fsm.ApplyStatus;
 
 /**
- * What a reply says, in one space of codes with {@link ApplyStatus}: zero and positive values are outcomes of the state machine,
- * −1 to −63 say that nothing changed and why, and the codes below are the engine's own. But for {@link #RESULT_DROPPED} and
- * {@link #UNKNOWN} they mean: refused before it was logged, no effect.
+ * The status codes of replies, which extend those of {@link ApplyStatus}. Zero and positive codes are results of the state machine. Codes −1 to −63
+ * give the reason why a request changed nothing. The codes in this class come from the engine. Except for {@link #RESULT_DROPPED} and
+ * {@link #UNKNOWN}, its errors mean that the request had no effect.
  */
 public final class ReplyStatus {
-    /** Done. */
+    /** The request succeeded. */
     public static final int OK = ApplyStatus.OK;
-    /** The ring or the window is full; nothing was done, try again. */
+    /** The ring buffer or the client's window is full. The request had no effect; retry it. */
     public static final int BACK_PRESSURED = -64;
     /** The engine or the client is closed or closing. */
     public static final int CLOSED = -65;
-    /** This member is not the leader (or not ready yet); ask another, or again. */
+    /** This member is not the leader, or is not ready yet. Retry, possibly on another member. */
     public static final int NOT_LEADER = -66;
-    /** The command is larger than a record may be. */
+    /** The command exceeds the maximum size of a log record. */
     public static final int TOO_LARGE = -67;
-    /** The log's disk is full: no command is accepted until there is room again. Reads go on. */
+    /** The log's disk is full. Commands are rejected until space is freed; reads continue. */
     public static final int NO_SPACE = -68;
-    /** The command took effect, its result was larger than the client's reply ring had room for; within a session a retry returns it. */
+    /** The command took effect, but its result did not fit in the client's reply ring. A retry within the session returns the result. */
     public static final int RESULT_DROPPED = -69;
-    /** The outcome is unknown: the engine stopped before it could say. Within a session a retry finds out. */
+    /** The request may or may not have taken effect, for example because the engine stopped. A retry within the session reveals the outcome. */
     public static final int UNKNOWN = -70;
-    /** No member that leads could be reached in time; nothing was done. */
+    /** No leader could be reached in time. The request had no effect. */
     public static final int UNAVAILABLE = -71;
-    /** This client was opened for reads; nothing was done. */
+    /** The client is read-only. The command had no effect. */
     public static final int READ_ONLY = -72;
 
-    /** The state machine threw an exception at this request: nothing was done, and the error log of the node says which. */
+    /** The state machine threw an exception, which is in the node's error log. The request had no effect. */
     public static final int MACHINE_FAILED = -73;
-    /** The command needs a feature level that the cluster has not reached; nothing was done. */
+    /** The command needs a feature level that the cluster has not reached. It had no effect. */
     public static final int UNSUPPORTED = -74;
-    /** The client's certificate lacks the role for this operation; nothing was done. */
+    /** The client's certificate lacks the role for this operation. The request had no effect. */
     public static final int PERMISSION_DENIED = -75;
 
     private ReplyStatus() {
     }
 
-    /**
-     * @param status of a reply.
-     * @return its name, as tools print it.
-     */
+    /** Returns the name of a status, as tools print it. */
     public static String name(final int status) {
         return switch (status) {
             case BACK_PRESSURED -> "BACK_PRESSURED";
@@ -61,10 +58,7 @@ public final class ReplyStatus {
         };
     }
 
-    /**
-     * @param status of a reply.
-     * @return a sentence for people, without a full stop.
-     */
+    /** Returns a human-readable explanation of a status, without a trailing full stop. */
     public static String explain(final int status) {
         return switch (status) {
             case BACK_PRESSURED -> "the engine is busy, nothing was done; try again";

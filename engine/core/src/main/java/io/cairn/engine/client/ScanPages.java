@@ -6,13 +6,13 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Follows the pages of a scan until there is no more, or enough. */
+/** Collects the pages of a scan until the range is exhausted or the row limit is reached. */
 final class ScanPages {
     private ScanPages() {
     }
 
     static void follow(final KeyValueTable table, final KeyRange rest, final List<Row> rows, final CompletableFuture<List<Row>> result) {
-        // A loop for pages that are there already, where callbacks would recurse.
+        // Loop over pages that are already complete, because callbacks would recurse and could overflow the stack.
         KeyRange next = rest;
         while (next != null) {
             final KeyRange asked = next;
@@ -36,7 +36,7 @@ final class ScanPages {
         result.complete(rows);
     }
 
-    /** @return what is left to ask for; null if nothing is. */
+    /** Adds the page's rows to the list, and returns the range that remains to be read; null if the scan is complete. */
     private static KeyRange collect(final Page page, final KeyRange asked, final List<Row> rows) {
         rows.addAll(page.rows());
         final int left = asked.limit() == KeyRange.UNLIMITED ? KeyRange.UNLIMITED : asked.limit() - page.rows().size();

@@ -18,16 +18,15 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Both sides know one secret and prove it to each other by HMAC-SHA256 over the random bytes of both; the secret itself never travels and is never
- * printed. Any thread.
+ * Authenticates both sides with a shared secret, using HMAC-SHA256 over a nonce from each side. The secret is never sent or printed. Thread-safe.
  *
- * <p>Files of one secret may differ in how an editor saved them: with a byte-order mark, or in UTF-16. Each side proves the bytes that it has, and
- * takes a proof of the same text in any of these forms, so that what worked between two files that are equal goes on working.
+ * <p>Editors may save the same secret in different encodings: with a byte-order mark, or as UTF-16. Each side signs with its own bytes, and accepts a
+ * MAC made with the same text in any of these encodings.
  *
- * <p>While a secret is exchanged, {@link #accepting} makes one that proves the own secret and takes others as well.
+ * <p>To rotate a secret, use {@link #accepting}.
  */
 public final class SharedSecret implements Authenticator {
-    /** Shortest secret. */
+    /** The minimum length of a secret, in bytes. */
     public static final int SECRET_BYTES_MIN = 16;
 
     private static final int SECRET_BYTES_MAX = 4_096;
@@ -41,15 +40,16 @@ public final class SharedSecret implements Authenticator {
     private static final List<Charset> FORMS = List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE);
 
     private final SecretKeySpec key;
-    /** The same for all forms of one text. */
+    /** The key from which other keys are derived. It is the same for all encodings of one text. */
     private final SecretKeySpec root;
     private final List<SecretKeySpec> keysOfOthers;
     private final List<SharedSecret> accepted;
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * @param secret at least {@link #SECRET_BYTES_MIN} bytes; copied.
-     * @throws EngineException when it is too short.
+     * Creates an authenticator with a copy of the given secret.
+     *
+     * @throws EngineException if the secret is shorter than {@link #SECRET_BYTES_MIN}.
      */
     public SharedSecret(final byte[] secret) {
         if (secret.length < SECRET_BYTES_MIN) {
@@ -74,10 +74,8 @@ public final class SharedSecret implements Authenticator {
     }
 
     /**
-     * For members, while the secret of a running cluster is exchanged.
-     *
-     * @param others that are taken as well.
-     * @return one that proves this secret, takes this one and the others, and answers who proved one of the others with that one.
+     * Returns an authenticator that signs with this secret and also accepts the given ones, for members during a secret rotation. It responds to a
+     * client with the secret that the client used.
      */
     public SharedSecret accepting(final List<SharedSecret> others) {
         final List<SharedSecret> all = new ArrayList<>(accepted);
@@ -86,10 +84,11 @@ public final class SharedSecret implements Authenticator {
     }
 
     /**
-     * Keys for another purpose than clients; whoever learns one knows nothing of the secret.
+     * Derives keys for a purpose other than the client handshake. A derived key reveals nothing about the secret, and does not depend on its
+     * encoding.
      *
-     * @param purpose a text that nothing else uses.
-     * @return 32 bytes of this secret, then of each other one that is taken; the same wherever the secrets are, however they were saved.
+     * @param purpose a label that is unique to this use.
+     * @return a 32-byte key for this secret, followed by one for each accepted secret.
      */
     public List<byte[]> keysFor(final String purpose) {
         final List<byte[]> keys = new ArrayList<>();
@@ -98,13 +97,16 @@ public final class SharedSecret implements Authenticator {
         return keys;
     }
 
-    /** @return what it says; null where it is no text: what stood for its bytes then would be the same for many secrets, and known to all. */
+    /**
+     * Decodes the secret as text, or returns null if it is not valid text. Lenient decoding would be unsafe, because replacement characters would map
+     * many binary secrets to the same guessable key.
+     */
     private static String text(final byte[] secret) {
         try {
             for (final Charset form : FORMS) {
                 final byte[] mark = String.valueOf(MARK).getBytes(form);
                 if (secret.length > mark.length && Arrays.equals(mark, Arrays.copyOf(secret, mark.length))) {
-                    // The zero behind the last character of UTF-16 was taken for white space.
+                    // Restore the high zero byte of the last UTF-16LE character, which was trimmed as white space.
                     final int missing = form == StandardCharsets.UTF_16LE ? secret.length & 1 : 0;
                     final byte[] rest = Arrays.copyOfRange(secret, mark.length, secret.length + missing);
                     return form.newDecoder().decode(ByteBuffer.wrap(rest)).toString();
@@ -129,11 +131,9 @@ public final class SharedSecret implements Authenticator {
     }
 
     /**
-     * The secret that a file holds, white space at its ends left out.
+     * Reads a secret from a file, ignoring leading and trailing white space. The file should be readable only by its owner.
      *
-     * @param file readable by its owner alone, at best.
-     * @return the authenticator.
-     * @throws EngineException when it cannot be read, or holds too little.
+     * @throws EngineException if the file cannot be read, or the secret is too short or too long.
      */
     public static SharedSecret ofFile(final Path file) {
         try {
@@ -208,7 +208,7 @@ public final class SharedSecret implements Authenticator {
         return isGood;
     }
 
-    /** Of fixed lengths, so that nothing can be moved from one part to the next; compared in a time that does not depend on where they differ. */
+    /** Verifies a MAC in constant time. The nonces must have their fixed length, so that an attacker cannot shift bytes from one to the other. */
     private boolean isGood(final byte side, final byte[] hello, final byte[] challenge, final byte[] given) {
         boolean isGood = false;
         for (final SecretKeySpec other : keysOfOthers) {

@@ -2,17 +2,15 @@ package io.cairn.engine.client;
 
 import java.time.Duration;
 
-/**
- * From a duration to the milliseconds that commands carry.
- */
+/** Converts a time to live to the milliseconds that commands carry. */
 public final class TimeToLive {
     private TimeToLive() {
     }
 
     /**
-     * @param timeToLive of log time; {@link Duration#ZERO}: never expires.
-     * @return whole milliseconds, 0 for never.
-     * @throws IllegalArgumentException for a negative one, or one below a millisecond.
+     * Returns the duration in whole milliseconds. {@link Duration#ZERO} gives 0, which means no expiry.
+     *
+     * @throws IllegalArgumentException if the duration is negative, or positive but less than one millisecond.
      */
     public static long ms(final Duration timeToLive) {
         if (timeToLive.isZero()) {

@@ -7,15 +7,10 @@ import java.util.Objects;
 
 /**
  * One table within a {@linkplain KeyValueStore#transaction transaction}. Reads see the transaction's own writes. Writes are buffered until the body
- * returns. Arrays are copied. One thread, and only while the body runs.
+ * returns, and arrays are copied. Not thread-safe, and valid only while the body runs.
  */
 public interface Transaction {
-    /**
-     * A row of a scan.
-     *
-     * @param key   a copy.
-     * @param value a copy.
-     */
+    /** A row of a scan. Both arrays are copies. */
     record Entry(byte[] key, byte[] value) {
         @Override
         public boolean equals(final Object other) {
@@ -29,63 +24,45 @@ public interface Transaction {
     }
 
     /**
-     * @param table of the same engine or cluster.
-     * @return that table within this transaction.
-     * @throws IllegalArgumentException if it belongs to another one.
+     * Returns another table within this transaction.
+     *
+     * @throws IllegalArgumentException if the table belongs to another engine or cluster.
      */
     Transaction table(KeyValueTable table);
 
-    /**
-     * @param key to read.
-     * @return its value, or null.
-     */
+    /** Returns the value of a key, or null if the key is absent. */
     byte[] get(byte[] key);
 
     /**
-     * Reads a key and its expiry. The transaction then also conflicts with a change of the expiry alone. To commit writes after this, a cluster needs
-     * feature level 2.
+     * Returns the value and expiry of a key, or null if the key is absent. The transaction then also conflicts with a change to the expiry alone.
+     * Committing writes after this call needs feature level 2 in a cluster.
      *
-     * @param key to read.
-     * @return its row, or null.
-     * @throws IllegalStateException if this transaction gave the key a time to live, which only the commit turns into an expiry.
+     * @throws IllegalStateException if this transaction gave the key a time to live, because the expiry is not known until the commit.
      */
     default KeyValueTable.Row getRow(final byte[] key) {
         throw new UnsupportedOperationException("this transaction cannot read expiries");
     }
 
-    /**
-     * Reads a range. The transaction conflicts with any change to the part that was read, also with a new key in it.
-     *
-     * @param range to read.
-     * @return its rows.
-     */
+    /** Returns the rows of a range. The transaction conflicts with any change to the part that was read, including the insertion of a key. */
     List<Entry> scan(KeyRange range);
 
-    /**
-     * @param key   to set.
-     * @param value to store.
-     */
+    /** Sets the value of a key. */
     default void put(final byte[] key, final byte[] value) {
         put(key, value, Duration.ZERO);
     }
 
     /**
-     * @param key        to set.
-     * @param value      to store.
-     * @param timeToLive counted from the commit; zero for none.
+     * Sets the value of a key with a time to live.
+     *
+     * @param timeToLive measured from the commit; zero for no expiry.
      */
     void put(byte[] key, byte[] value, Duration timeToLive);
 
-    /**
-     * Sets a key and leaves its expiry exactly as it is. A key that is absent gets none. This reads the key, as {@link #getRow} does.
-     *
-     * @param key   to set.
-     * @param value to store.
-     */
+    /** Sets the value of a key and keeps its expiry. An absent key gets no expiry. This counts as a read of the key, like {@link #getRow}. */
     default void putKeepingExpiry(final byte[] key, final byte[] value) {
         throw new UnsupportedOperationException("this transaction cannot keep expiries");
     }
 
-    /** @param key to remove; it may be absent. */
+    /** Deletes a key, which may be absent. */
     void delete(byte[] key);
 }

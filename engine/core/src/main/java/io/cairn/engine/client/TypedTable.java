@@ -10,65 +10,64 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * A {@link KeyValueTable}, embedded or remote, whose keys and values are objects. It only converts: guarantees, errors and threads are those of the
- * table. For anything else, such as futures and batches, use {@link #raw()} with the codecs.
+ * A view of an embedded or remote {@link KeyValueTable} whose keys and values are objects. It has the same guarantees, errors and thread safety as
+ * that table. For other operations, such as futures and batches, use {@link #raw()} with the codecs.
  *
- * @param raw    the table.
- * @param keys   converts keys.
- * @param values converts values.
- * @param <K>    type of the keys.
- * @param <V>    type of the values.
+ * @param raw the underlying table.
+ * @param keys the codec for keys.
+ * @param values the codec for values.
+ * @param <K> the type of the keys.
+ * @param <V> the type of the values.
  */
 public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> values) {
     /**
-     * A committed change of a typed table.
+     * A committed change to a typed table.
      *
-     * @param key   null for {@code DELETE_RANGE} and {@code DROP_TABLE}. The bounds of a range need not be keys, so they are only in {@code raw}.
+     * @param key null for {@code DELETE_RANGE} and {@code DROP_TABLE}. The bounds of a range need not be valid keys, so they are only in {@code raw}.
      * @param value null unless the kind is {@code PUT}.
-     * @param raw   has the kind, the index and the time.
+     * @param raw the undecoded change, which has the kind, index and time.
      */
     public record Change<K, V>(K key, V value, KeyValueChange raw) {
     }
 
-    /** @return the log index of the command. */
+    /** Sets the value of a key, and returns the log index of the command. */
     public long put(final K key, final V value) {
         return raw.put(keys.encode(key), encode(value));
     }
 
-    /** Sets a key that expires. @return the log index of the command. */
+    /** Sets the value of a key with a time to live, and returns the log index of the command. */
     public long put(final K key, final V value, final Duration timeToLive) {
         return raw.put(keys.encode(key), encode(value), timeToLive);
     }
 
-    /** @return true if the key was absent, and is set now. */
+    /** Sets a key if it is absent. Returns true if the key was set. */
     public boolean putIfAbsent(final K key, final V value) {
         return raw.putIfAbsent(keys.encode(key), encode(value));
     }
 
-    /** @return the value, or null if the key is absent. */
+    /** Returns the value of a key, or null if the key is absent. */
     public V get(final K key) {
         return decode(raw.get(keys.encode(key)));
     }
 
-    /** @return true if the key existed. */
+    /** Deletes a key. Returns true if the key existed. */
     public boolean delete(final K key) {
         return raw.delete(keys.encode(key));
     }
 
     /**
-     * As {@link KeyValueTable#scan(KeyRange)}.
+     * Reads all rows of a range into memory, like {@link KeyValueTable#scan(KeyRange)}.
      *
-     * @param range such as {@link KeyRange#all}, {@link KeyCodec#between} or {@link KeyCodec#startingWith}.
-     * @return the rows, all in memory.
+     * @param range a range from {@link KeyRange#all}, {@link KeyCodec#between} or {@link KeyCodec#startingWith}, for example.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
         return raw.scan(range).stream().map(row -> entry(row.key(), row.value())).toList();
     }
 
     /**
-     * Visits a range of any size in one consistent state, as {@link KeyValueTable#iterate} does.
+     * Visits a range of any size in one consistent state, like {@link KeyValueTable#iterate}.
      *
-     * @return the index of that state. A change stream from the next index continues it.
+     * @return the index of that state. A change stream from the next index delivers all later changes.
      */
     public long forEach(final KeyRange range, final BiConsumer<? super K, ? super V> action) {
         try (RowIterator rows = raw.iterate(range)) {
@@ -77,12 +76,12 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         }
     }
 
-    /** @return this table within the transaction, for the time of its body. */
+    /** Returns this table within a transaction. The result is valid only while the transaction's body runs. */
     public InTransaction<K, V> in(final Transaction transaction) {
         return new InTransaction<>(this, transaction.table(raw));
     }
 
-    /** @return a consumer for {@code KeyValueChanges}. It passes on the changes of this table, and ignores those of others. */
+    /** Returns a consumer for {@code KeyValueChanges} that decodes the changes of this table and ignores those of other tables. */
     public Consumer<KeyValueChange> changes(final Consumer<Change<K, V>> consumer) {
         final byte[] name = Utf8.encode(raw.name());
         return change -> {
@@ -108,7 +107,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         return new AbstractMap.SimpleImmutableEntry<>(keys.decode(key), values.decode(value));
     }
 
-    /** A typed table within a {@link Transaction}. One thread, and only while the body runs. */
+    /** A typed table within a {@link Transaction}. Not thread-safe, and valid only while the body runs. */
     public static final class InTransaction<K, V> {
         private final TypedTable<K, V> table;
         private final Transaction raw;
@@ -118,27 +117,27 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
             this.raw = raw;
         }
 
-        /** @return the value, or null if the key is absent. */
+        /** Returns the value of a key, or null if the key is absent. */
         public V get(final K key) {
             return table.decode(raw.get(table.keys.encode(key)));
         }
 
-        /** As {@link Transaction#scan}. */
+        /** Returns the rows of a range, like {@link Transaction#scan}. */
         public List<Map.Entry<K, V>> scan(final KeyRange range) {
             return raw.scan(range).stream().map(row -> table.entry(row.key(), row.value())).toList();
         }
 
-        /** Sets a key. */
+        /** Sets the value of a key. */
         public void put(final K key, final V value) {
             put(key, value, Duration.ZERO);
         }
 
-        /** Sets a key that expires, counted from the commit. */
+        /** Sets the value of a key with a time to live, which is measured from the commit. */
         public void put(final K key, final V value, final Duration timeToLive) {
             raw.put(table.keys.encode(key), table.encode(value), timeToLive);
         }
 
-        /** Removes a key, which may be absent. */
+        /** Deletes a key, which may be absent. */
         public void delete(final K key) {
             raw.delete(table.keys.encode(key));
         }

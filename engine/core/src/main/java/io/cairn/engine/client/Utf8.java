@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** Strict UTF-8. The JDK's own conversions replace what they cannot convert, so two keys could become one. */
+/** Strict UTF-8 conversion. The JDK's methods substitute a replacement for invalid input, which could make two different keys equal. */
 final class Utf8 {
     private Utf8() {
     }

@@ -10,9 +10,9 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Several writes that take effect together or not at all: first conditions, if any, then operations, in the order in which they were added.
- * Every condition is judged against the state before the batch. Built once, it may be written any number of times; {@link #clear()} begins
- * another one in the same memory.
+ * A set of writes that are applied atomically if all its conditions hold. Add the conditions first, then the operations, which run in the order they
+ * were added. All conditions are evaluated against the state before the batch. A batch may be written any number of times, and {@link #clear()}
+ * reuses its memory.
  *
  * <pre>{@code
  * WriteBatch transfer = new WriteBatch()
@@ -22,13 +22,15 @@ import java.util.Objects;
  * boolean done = store.write(transfer).isApplied();
  * }</pre>
  *
- * <p>Keys and values are copied when they are added. At most {@link Limits#BATCH_OPERATIONS_MAX} operations and as many conditions; the whole
- * batch must fit into one record of the log ({@code wal.record.max}). Methods without a table are about the default table. With buffers
- * instead of arrays, adding allocates nothing once the batch has grown to its size. One thread.
+ * <p>Keys and values are copied when they are added. A batch holds at most {@link Limits#BATCH_OPERATIONS_MAX} operations and as many conditions, and
+ * must fit in one log record ({@code wal.record.max}). The methods that take buffers do not allocate once the batch has grown to its working size.
+ * Not thread-safe.
  *
- * <p>A cluster refuses a batch with {@code increment}, {@code deleteRange} or {@code ifCount} until every member has a release that supports them,
- * and likewise one with {@code putUntil} or a condition on an expiry. A table id is a plain number: it is valid only in the engine or cluster that
- * gave it, and in another one it may name a different table.
+ * <p>Table ids come from {@link KeyValueTable#id()}; methods without one use the default table. An id is valid only in the engine or cluster that
+ * issued it, and may identify a different table elsewhere.
+ *
+ * <p>A cluster rejects a batch with {@code increment}, {@code deleteRange}, {@code ifCount}, {@code putUntil} or a condition on an expiry until every
+ * member runs a release that supports it.
  */
 public final class WriteBatch {
     private static final int INITIAL_BYTES = 512;
@@ -41,16 +43,12 @@ public final class WriteBatch {
     private int conditions;
     private int operations;
 
-    /** An empty batch. */
+    /** Creates an empty batch. */
     public WriteBatch() {
         clear();
     }
 
-    /**
-     * Forgets everything that was added.
-     *
-     * @return this.
-     */
+    /** Removes all conditions and operations. */
     public WriteBatch clear() {
         batch.begin(buffer, 0);
         conditions = 0;
@@ -58,71 +56,36 @@ public final class WriteBatch {
         return this;
     }
 
-    /**
-     * Demands that a key is not there.
-     *
-     * @param key bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key is absent. */
     public WriteBatch ifAbsent(final byte[] key) {
         return ifAbsent(AsyncKeyValue.DEFAULT_TABLE, key);
     }
 
-    /**
-     * Demands that a key is not there.
-     *
-     * @param tableId {@link KeyValueTable#id()}.
-     * @param key     bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key is absent from the given table. */
     public WriteBatch ifAbsent(final int tableId, final byte[] key) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
         batch.ifAbsent(tableId, keyBuffer, 0, key.length);
         return condition();
     }
 
-    /**
-     * Demands that a key is there.
-     *
-     * @param key bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key exists. */
     public WriteBatch ifPresent(final byte[] key) {
         return ifPresent(AsyncKeyValue.DEFAULT_TABLE, key);
     }
 
-    /**
-     * Demands that a key is there.
-     *
-     * @param tableId {@link KeyValueTable#id()}.
-     * @param key     bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key exists in the given table. */
     public WriteBatch ifPresent(final int tableId, final byte[] key) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
         batch.ifPresent(tableId, keyBuffer, 0, key.length);
         return condition();
     }
 
-    /**
-     * Demands that a key has a value. Null means absent, as in the result of a get.
-     *
-     * @param key      bytes.
-     * @param expected value it must have.
-     * @return this.
-     */
+    /** Adds the condition that a key has the expected value. Null means that the key must be absent. */
     public WriteBatch ifEqual(final byte[] key, final byte[] expected) {
         return ifEqual(AsyncKeyValue.DEFAULT_TABLE, key, expected);
     }
 
-    /**
-     * Demands that a key has a value. Null means absent, as in the result of a get.
-     *
-     * @param tableId  {@link KeyValueTable#id()}.
-     * @param key      bytes.
-     * @param expected value it must have.
-     * @return this.
-     */
+    /** Adds the condition that a key in the given table has the expected value. Null means that the key must be absent. */
     public WriteBatch ifEqual(final int tableId, final byte[] key, final byte[] expected) {
         if (expected == null) {
             return ifAbsent(tableId, key);
@@ -134,13 +97,9 @@ public final class WriteBatch {
     }
 
     /**
-     * Demands that a key has a value and an expiry.
+     * Adds the condition that a key has the expected value and expiry.
      *
-     * @param tableId  {@link KeyValueTable#id()}.
-     * @param key      bytes.
-     * @param expected value it must have.
-     * @param expiryMs as in {@link KeyValueTable.Row#expiryMs()}.
-     * @return this.
+     * @param expiryMs the expiry, as returned by {@link KeyValueTable.Row#expiryMs()}.
      */
     public WriteBatch ifEqual(final int tableId, final byte[] key, final byte[] expected, final long expiryMs) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
@@ -149,25 +108,12 @@ public final class WriteBatch {
         return condition();
     }
 
-    /**
-     * Demands that a key is absent or has another value. With null, demands that it is present.
-     *
-     * @param key   bytes.
-     * @param value that it must not have.
-     * @return this.
-     */
+    /** Adds the condition that a key is absent or has a different value. Null means that the key must exist. */
     public WriteBatch ifNotEqual(final byte[] key, final byte[] value) {
         return ifNotEqual(AsyncKeyValue.DEFAULT_TABLE, key, value);
     }
 
-    /**
-     * Demands that a key is absent or has another value. With null, demands that it is present.
-     *
-     * @param tableId {@link KeyValueTable#id()}.
-     * @param key     bytes.
-     * @param value   that it must not have.
-     * @return this.
-     */
+    /** Adds the condition that a key in the given table is absent or has a different value. Null means that the key must exist. */
     public WriteBatch ifNotEqual(final int tableId, final byte[] key, final byte[] value) {
         if (value == null) {
             return ifPresent(tableId, key);
@@ -179,26 +125,16 @@ public final class WriteBatch {
     }
 
     /**
-     * Demands that a range holds exactly this many keys. Expired keys do not count.
+     * Adds the condition that a range holds exactly {@code count} keys, excluding expired ones.
      *
-     * @param from  first key, inclusive; empty for no lower bound.
-     * @param to    end key, exclusive; empty for no upper bound.
-     * @param count expected number of keys.
-     * @return this.
+     * @param from the inclusive lower bound; empty for none.
+     * @param to the exclusive upper bound; empty for none.
      */
     public WriteBatch ifCount(final byte[] from, final byte[] to, final long count) {
         return ifCount(AsyncKeyValue.DEFAULT_TABLE, from, to, count);
     }
 
-    /**
-     * Demands that a range holds exactly this many keys. Expired keys do not count.
-     *
-     * @param tableId of the table.
-     * @param from    first key, inclusive; empty for no lower bound.
-     * @param to      end key, exclusive; empty for no upper bound.
-     * @param count   expected number of keys.
-     * @return this.
-     */
+    /** Like {@link #ifCount(byte[], byte[], long)}, for the given table. */
     public WriteBatch ifCount(final int tableId, final byte[] from, final byte[] to, final long count) {
         if (count < 0) {
             throw new IllegalArgumentException("count must not be negative: " + count);
@@ -208,37 +144,20 @@ public final class WriteBatch {
         return condition();
     }
 
-    /**
-     * Sets a key.
-     *
-     * @param key   bytes.
-     * @param value bytes.
-     * @return this.
-     */
+    /** Sets the value of a key. */
     public WriteBatch put(final byte[] key, final byte[] value) {
         return put(AsyncKeyValue.DEFAULT_TABLE, key, value, Duration.ZERO);
     }
 
-    /**
-     * Sets a key.
-     *
-     * @param tableId {@link KeyValueTable#id()}.
-     * @param key     bytes.
-     * @param value   bytes.
-     * @return this.
-     */
+    /** Sets the value of a key in the given table. */
     public WriteBatch put(final int tableId, final byte[] key, final byte[] value) {
         return put(tableId, key, value, Duration.ZERO);
     }
 
     /**
-     * Sets a key that expires.
+     * Sets the value of a key with a time to live.
      *
-     * @param tableId    {@link KeyValueTable#id()}.
-     * @param key        bytes.
-     * @param value      bytes.
-     * @param timeToLive of log time, whole milliseconds; {@link Duration#ZERO}: never.
-     * @return this.
+     * @param timeToLive measured in whole milliseconds of log time; {@link Duration#ZERO} for no expiry.
      */
     public WriteBatch put(final int tableId, final byte[] key, final byte[] value, final Duration timeToLive) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
@@ -249,13 +168,9 @@ public final class WriteBatch {
     }
 
     /**
-     * Sets a key that expires at a given log time. If that time has passed, the key is removed.
+     * Sets a key that expires at the given log time. If that time has passed, the key is deleted.
      *
-     * @param tableId  {@link KeyValueTable#id()}.
-     * @param key      bytes.
-     * @param value    bytes.
-     * @param expiryMs as in {@link KeyValueTable.Row#expiryMs()}.
-     * @return this.
+     * @param expiryMs milliseconds since the epoch; {@link Long#MAX_VALUE} for no expiry.
      */
     public WriteBatch putUntil(final int tableId, final byte[] key, final byte[] value, final long expiryMs) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
@@ -264,47 +179,26 @@ public final class WriteBatch {
         return operation();
     }
 
-    /**
-     * Removes a key, which may be absent.
-     *
-     * @param key bytes.
-     * @return this.
-     */
+    /** Deletes a key, which may be absent. */
     public WriteBatch delete(final byte[] key) {
         return delete(AsyncKeyValue.DEFAULT_TABLE, key);
     }
 
-    /**
-     * Removes a key, which may be absent.
-     *
-     * @param tableId {@link KeyValueTable#id()}.
-     * @param key     bytes.
-     * @return this.
-     */
+    /** Deletes a key, which may be absent, from the given table. */
     public WriteBatch delete(final int tableId, final byte[] key) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
         return delete(tableId, keyBuffer, 0, key.length);
     }
 
     /**
-     * Adds to a decimal 64-bit integer; an absent key counts as 0. If the value is not a number or the sum overflows, the whole batch fails.
-     *
-     * @param key   of the number.
-     * @param delta to add.
-     * @return this.
+     * Adds to a 64-bit integer stored as decimal text. An absent key counts as 0. The whole batch fails if the value is not a number or the sum
+     * overflows.
      */
     public WriteBatch increment(final byte[] key, final long delta) {
         return increment(AsyncKeyValue.DEFAULT_TABLE, key, delta);
     }
 
-    /**
-     * Adds to a decimal 64-bit integer; an absent key counts as 0. If the value is not a number or the sum overflows, the whole batch fails.
-     *
-     * @param tableId of the table.
-     * @param key     of the number.
-     * @param delta   to add.
-     * @return this.
-     */
+    /** Like {@link #increment(byte[], long)}, for the given table. */
     public WriteBatch increment(final int tableId, final byte[] key, final long delta) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
         batch.increment(tableId, keyBuffer, 0, key.length, delta);
@@ -312,24 +206,16 @@ public final class WriteBatch {
     }
 
     /**
-     * Removes all keys of a range, including those that earlier operations of this batch set.
+     * Deletes all keys in a range, including those set by earlier operations of this batch.
      *
-     * @param from first key, inclusive; empty for no lower bound.
-     * @param to   end key, exclusive; empty for no upper bound.
-     * @return this.
+     * @param from the inclusive lower bound; empty for none.
+     * @param to the exclusive upper bound; empty for none.
      */
     public WriteBatch deleteRange(final byte[] from, final byte[] to) {
         return deleteRange(AsyncKeyValue.DEFAULT_TABLE, from, to);
     }
 
-    /**
-     * Removes all keys of a range, including those that earlier operations of this batch set.
-     *
-     * @param tableId of the table.
-     * @param from    first key, inclusive; empty for no lower bound.
-     * @param to      end key, exclusive; empty for no upper bound.
-     * @return this.
-     */
+    /** Like {@link #deleteRange(byte[], byte[])}, for the given table. */
     public WriteBatch deleteRange(final int tableId, final byte[] from, final byte[] to) {
         wrapRange(from, to);
         batch.deleteRange(tableId, keyBuffer, 0, from.length, valueBuffer, 0, to.length);
@@ -337,17 +223,9 @@ public final class WriteBatch {
     }
 
     /**
-     * Sets a key, without allocation.
+     * Sets the value of a key, without allocating.
      *
-     * @param tableId     {@link KeyValueTable#id()}.
-     * @param key         buffer of the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   in bytes.
-     * @param value       buffer of the value.
-     * @param valueOffset of the value.
-     * @param valueLength in bytes.
-     * @param ttlMs       milliseconds of log time until it expires; 0: never.
-     * @return this.
+     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
      */
     public WriteBatch put(
         final int tableId,
@@ -362,15 +240,7 @@ public final class WriteBatch {
         return operation();
     }
 
-    /**
-     * Removes a key, which may be absent, without allocation.
-     *
-     * @param tableId   {@link KeyValueTable#id()}.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return this.
-     */
+    /** Deletes a key, which may be absent, without allocating. */
     public WriteBatch delete(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
         batch.delete(tableId, key, keyOffset, keyLength);
         return operation();
@@ -398,22 +268,22 @@ public final class WriteBatch {
         return this;
     }
 
-    /** @return conditions added. */
+    /** Returns the number of conditions in the batch. */
     public int conditions() {
         return conditions;
     }
 
-    /** @return operations added. */
+    /** Returns the number of operations in the batch. */
     public int operations() {
         return operations;
     }
 
-    /** @return holds the encoded command from offset 0; for {@link AsyncKeyValue#command}. */
+    /** Returns the buffer that holds the encoded batch at offset 0, for use with {@link AsyncKeyValue#command}. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /** @return length of the encoded command in bytes. Conditions cannot be added afterwards. */
+    /** Returns the length of the encoded batch in bytes. No conditions can be added after this call. */
     public int lengthBytes() {
         return batch.length();
     }

@@ -1,4 +1,2 @@
-/**
- * What an application sees of an engine or a cluster: the interfaces of the clients, the status of a reply, the errors.
- */
+/** The client API of an engine or cluster: stores, tables, codecs, batches, reply statuses and exceptions. */
 package io.cairn.engine.client;
