@@ -9,14 +9,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * One request of a store, from its submission to its result. The thread that runs the {@link CallWindow} writes the result, and publishes it to the
- * caller with {@link #isDone}.
- * <p>
- * The request reads the caller's arrays, so it must not run once the caller has returned. An asynchronous caller waits for the first encoding, and
- * resends use a copy of it. A blocking caller waits for the result, or calls {@link #abandon}.
+ * One request of a store, from submission to result. The thread that runs the {@link CallWindow} writes the result, and publishes it to the caller by
+ * setting {@link #isDone}.
+ *
+ * <p>The request reads the caller's arrays, so it must not be encoded after the caller has returned. An asynchronous caller waits for the first
+ * encoding, and retries use a copy of those bytes. A blocking caller waits for the result, or calls {@link #abandon}.
  */
 final class Call<T> {
-    /** What a call does to the session. */
+    /** The type of a call, which determines its ordering and whether it needs a session. */
     enum Kind {
         COMMAND, QUERY, SYNC, OPEN_SESSION, CLOSE_SESSION,
         /** A query that need not see the commands that are in flight. */
@@ -27,10 +27,10 @@ final class Call<T> {
         }
     }
 
-    /** Encodes a request, possibly more than once and on any thread, but only while its caller waits. */
+    /** Encodes and sends a request. May run more than once and on any thread, but only while the caller is waiting. */
     @FunctionalInterface
     interface Request {
-        /** @return the correlation id, or a negative status. */
+        /** Returns the correlation id, or a negative status if nothing was sent. */
         long send(CallWindow to);
     }
 
@@ -39,12 +39,12 @@ final class Call<T> {
     interface Decoder<T> {
         T decode(int status, long index, KeyValueReplies replies);
 
-        /** @return false for a status that fails the call. */
+        /** Returns true if a reply with this status is decoded; false if it fails the call. */
         default boolean admits(final int status) {
             return status >= 0;
         }
 
-        /** @return this decoder, for a request that members of earlier releases refuse with the given status. */
+        /** Returns a decoder that reports {@code oldStatus} as {@code UNSUPPORTED}, for a request that older releases reject with that status. */
         default Decoder<T> unsupportedAs(final int oldStatus) {
             return new Decoder<>() {
                 @Override
@@ -65,16 +65,19 @@ final class Call<T> {
 
     final Kind kind;
     final Request request;
-    /** Its caller may run the engine for it before the call is queued. */
+    /** True if the caller may run the engine for this command itself, bypassing the ingress ring. Applies only if the call is not queued. */
     boolean isDirect;
-    /** The command or query of an asynchronous call, as it was first encoded. */
+    /** A copy of an asynchronous call's encoded request, used for retries; null until the first encoding. */
     byte[] encoded;
     int attempts;
-    /** How many commands the window had seen not executed when this call was sent. */
+    /** The window's count of unexecuted commands when this call was sent. If the count has grown by the reply, a query may have missed a command. */
     int notExecutedBefore;
-    /** Links the calls whose threads are to be unparked. */
+    /** The next call in the list of those whose callers must be unparked. */
     Call<?> nextToWake;
-    /** The caller, once it may be parked. It sets this and then checks the flags; the window sets a flag and then checks this. */
+    /**
+     * The calling thread, set before it parks. The caller sets this field and then checks the flags; the window sets a flag and then checks this
+     * field. So no wake-up is lost.
+     */
     volatile Thread waiter;
     volatile boolean isSent;
     volatile boolean isDone;
@@ -86,7 +89,7 @@ final class Call<T> {
     private T result;
     private Throwable failure;
 
-    /** @param onDone null if the caller blocks until the call is done; must neither throw nor run application code. */
+    /** @param onDone runs when an asynchronous call completes, and must neither throw nor run application code; null for a blocking call. */
     Call(final Kind kind, final Request request, final Decoder<T> decoder, final Consumer<Call<T>> onDone) {
         this.kind = kind;
         this.request = request;
@@ -98,13 +101,15 @@ final class Call<T> {
         return onDone == null && kind != Kind.OPEN_SESSION;
     }
 
-    /** @return the result of {@link Request#send}; UNKNOWN, with nothing sent, if the caller has left. */
+    /**
+     * Sends the request, or its saved copy. Returns the correlation id or a negative status; {@code UNKNOWN}, without sending, if it was abandoned.
+     */
     long encode(final CallWindow window) {
         if (encoded != null) {
             final DirectBuffer copy = window.wrap(0, encoded).buffer();
             return kind.isQuery() ? window.client().query(copy, 0, encoded.length) : window.client().command(copy, 0, encoded.length);
         }
-        // Set before the check, as in abandon(): one of the two threads sees the other's flag.
+        // Set this flag before reading the other, as abandon() does, so that at least one of the two threads sees the other's flag.
         isEncoding = true;
         try {
             return isAbandoned ? ReplyStatus.UNKNOWN : request.send(window);
@@ -113,7 +118,7 @@ final class Call<T> {
         }
     }
 
-    /** The caller leaves without a result. What was sent may take effect, but the request is not encoded again. */
+    /** Stops the request from being encoded again, and waits for an encoding in progress. A request that was already sent may still take effect. */
     void abandon() {
         isAbandoned = true;
         while (isEncoding) {
@@ -121,7 +126,7 @@ final class Call<T> {
         }
     }
 
-    /** This may run on an engine thread, which a result too large for the heap must not stop. */
+    /** Decodes the reply. Catches errors such as {@link OutOfMemoryError}, because this may run on an engine thread, which must survive them. */
     void complete(final int status, final long index, final KeyValueReplies replies) {
         try {
             if (decoder.admits(status)) {

@@ -18,24 +18,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The calls in flight on one {@link EmbeddedClient}: sends them in order, matches replies, and keeps the session. Never blocks. Owner: one thread
- * at a time, chosen by {@link StoreConnection}.
- * <p>
- * The session is opened with the first command. A command is not executed if its session has expired, or if an earlier one was refused and left a
- * gap in the sequence numbers. Such commands are sent again in order, before anything newer, once all others are answered. So a refusal concerns
- * only the call that caused it.
- * <p>
- * A query whose reply found no room in the reply ring is sent again when nothing else is in flight, so that it has the ring to itself. So is a
- * query that followed a command which was not executed yet: it must see that command.
- * <p>
- * Whatever allocates here fails only the call that it is for, so a full heap loses no call and stops no engine thread.
+ * Tracks the calls in flight on one {@link EmbeddedClient}: sends them in order, matches their replies, and manages the session. Never blocks.
+ * {@link StoreConnection} ensures that one thread at a time uses it.
+ *
+ * <p>The first command opens the session. A command is not executed if its session has expired, or if an earlier command was rejected and left a gap
+ * in the sequence numbers. Once all commands in flight have replies, the unexecuted ones are resent in order, before any newer call. A rejection
+ * therefore fails only the call that caused it.
+ *
+ * <p>A query is resent when nothing else is in flight if its reply did not fit in the reply ring, or if it overtook an unexecuted command that it
+ * must see.
+ *
+ * <p>An allocation failure fails only the call that it occurs in, so a full heap neither loses calls nor stops an engine thread.
  */
 final class CallWindow implements ReplyHandler {
 
     private static final int POLL_LIMIT = 256;
     private static final byte[] EMPTY = new byte[0];
     private static final int ATTEMPTS_MAX = 16;
-    /** After so many attempts a command is sent alone, where no other can cause a gap. */
+    /** After this many attempts a command is sent alone, so that no other command can cause a sequence gap. */
     private static final int PIPELINED_ATTEMPTS_MAX = 2;
 
     private enum SessionState {
@@ -50,7 +50,7 @@ final class CallWindow implements ReplyHandler {
     private final Bytes[] bytes = {new Bytes(), new Bytes(), new Bytes(), new Bytes()};
     private final UnsafeBuffer[] buffers = {new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY)};
     private final Call<?> sessionOpening;
-    /** These three never grow: they hold calls that were in flight, and no new call is sent while they hold any. */
+    /** The three retry queues never resize: they hold only calls that were in flight, and no new call is sent until they are empty. */
     private final Deque<Call<?>> notExecuted;
     private final Deque<Call<?>> commandRetries;
     private final Deque<Call<?>> queryRetries;
@@ -71,27 +71,27 @@ final class CallWindow implements ReplyHandler {
         queryRetries = new ArrayDeque<>(inFlight.length);
     }
 
-    /** For a request: the client to send with. */
+    /** Returns the client that a {@link Call.Request} sends with. */
     EmbeddedClient client() {
         return client;
     }
 
-    /** For a request: one of four flyweights over an array. */
+    /** Wraps an array in one of four reusable flyweights, for a {@link Call.Request}. */
     Bytes wrap(final int which, final byte[] array) {
         buffers[which].wrap(array);
         return bytes[which].wrap(buffers[which], 0, array.length);
     }
 
-    /** For a request: the range to fill. */
+    /** Returns a cleared, reusable range for a {@link Call.Request} to fill. */
     ScanRange range() {
         return range.clear();
     }
 
-    /** Takes all replies and sends what they left to retry. */
+    /** Processes all available replies, then resends the calls that need a retry. */
     void receive() {
-        // A failure to open the session has been reported to all commands that waited for it.
+        // The previous round reported any failure to open the session to all waiting commands, so allow a new attempt.
         sessionFailure = 0;
-        // A read that takes nothing may only have reached the end of the ring.
+        // Stop only after two empty reads: a single one may just have reached the point where the ring wraps.
         int emptyReads = 0;
         while (emptyReads < 2 && client.inFlight() > 0) {
             emptyReads = client.readReplies(this, POLL_LIMIT) == 0 ? emptyReads + 1 : 0;
@@ -105,8 +105,10 @@ final class CallWindow implements ReplyHandler {
     }
 
     /**
-     * @param isDirect true if this thread is the caller of a blocking command, and may run the engine for it when nothing else is in flight.
-     * @return false if the call must wait; true if it was sent or has failed.
+     * Sends a call, unless retries are pending or there is back pressure.
+     *
+     * @param isDirect true if this thread is the caller of a blocking command, and may run the engine for it if nothing else is in flight.
+     * @return true if the call was sent or has failed; false if it must be offered again.
      */
     boolean offer(final Call<?> call, final boolean isDirect) {
         final boolean isTaken = !hasRetries() && send(call, isDirect);
@@ -120,7 +122,7 @@ final class CallWindow implements ReplyHandler {
         return isRecovering || !queryRetries.isEmpty();
     }
 
-    /** @return the finished calls whose threads are parked, linked by {@link Call#nextToWake}; null for none. */
+    /** Removes and returns the completed calls whose callers are parked, linked by {@link Call#nextToWake}; null if there are none. */
     Call<?> takeToWake() {
         final Call<?> first = toWake;
         toWake = null;
@@ -170,7 +172,7 @@ final class CallWindow implements ReplyHandler {
         call.notExecutedBefore = notExecutedCount;
         call.isSent = true;
         if (call.waiter != null && call.isBlocking()) {
-            // Its caller is parked and does not run the engine.
+            // The caller is parked and cannot run the engine, so wake the engine's thread.
             client.wakeEngine();
         } else {
             LockSupport.unpark(call.waiter);
@@ -185,13 +187,13 @@ final class CallWindow implements ReplyHandler {
             return ReplyStatus.CLOSED;
         }
         if (call.kind == Call.Kind.SYNC && commandsInFlight > 0) {
-            // One of them may have to be sent again, and would then be logged after the sync.
+            // Hold the sync back: a command in flight may need a retry, which would be logged after the sync.
             return ReplyStatus.BACK_PRESSURED;
         }
         return client.send(call, this, isDirect);
     }
 
-    /** @return BACK_PRESSURED while the session is being opened, or why it cannot be. */
+    /** Starts to open the session if necessary. Returns {@code BACK_PRESSURED} while that is in progress, or the status with which it failed. */
     private long openSession() {
         if (sessionFailure != 0) {
             return sessionFailure;
@@ -233,7 +235,7 @@ final class CallWindow implements ReplyHandler {
         }
     }
 
-    /** @return false if the heap is full. The next command then opens another session, and this one expires. */
+    /** Starts using the new session. Returns false if the heap is full; the next command then opens another session, and this one expires. */
     private boolean enterSession(final long sessionId) {
         try {
             client.session(new SessionIdentity(sessionId, 1, false));
@@ -262,9 +264,10 @@ final class CallWindow implements ReplyHandler {
 
     private void onCommandReply(final Call<?> call, final int status, final long index) {
         commandsInFlight--;
-        // Refused before it was logged: its sequence number is free again, and later commands will be refused as a gap.
+        // A command rejected before logging frees its sequence number, so the later commands in flight will be rejected for the gap.
         isRecovering |= index < 0 && commandsInFlight > 0;
-        // After an unknown outcome the next sequence number is unknown too. A gap before a lone command means that the server lost commands.
+        // After an unknown outcome, the next sequence number is unknown too. A gap for a command that was sent alone means that the server lost
+        // commands. Both cases need a new session.
         final boolean isSessionLost = status == ReplyStatus.UNKNOWN || status == ApplyStatus.SESSION_EXPIRED ||
             status == ApplyStatus.SESSION_GAP && call.attempts >= PIPELINED_ATTEMPTS_MAX;
         if (isSessionLost && sessionState == SessionState.OPEN) {

@@ -1,11 +1,11 @@
 package io.cairn.engine.embedded;
 
 /**
- * A task that may run application code. It is its own queue node and is allocated before its request is sent, so a full heap cannot keep it from
- * being queued.
+ * A task that may run application code. It is an intrusive queue node, allocated before its request is sent, so it can be queued even if the heap is
+ * full.
  */
 abstract class Callback {
-    /** True if another callback made the request that this one completes. */
+    /** True if the request that this task completes was made from inside another callback. */
     final boolean isNested;
     private Callback next;
     private boolean isQueued;
@@ -14,15 +14,15 @@ abstract class Callback {
         this.isNested = isNested;
     }
 
-    /** Is called again if it throws {@link OutOfMemoryError}. */
+    /** Runs the task. It is retried if it throws {@link OutOfMemoryError}. */
     abstract void run();
 
-    /** First in, first out, without allocation. Its user provides the locking. */
+    /** An allocation-free FIFO queue of callbacks. The caller provides the locking. */
     static final class Queue {
         private Callback first;
         private Callback last;
 
-        /** @return false if the callback is in the queue already. */
+        /** Appends a callback. Returns false if it is already queued. */
         boolean add(final Callback callback) {
             if (callback.isQueued) {
                 return false;
@@ -37,7 +37,7 @@ abstract class Callback {
             return true;
         }
 
-        /** @return null if the queue is empty. */
+        /** Removes and returns the first callback, or null if the queue is empty. */
         Callback poll() {
             final Callback callback = first;
             if (callback != null) {

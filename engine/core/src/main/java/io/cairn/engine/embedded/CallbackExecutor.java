@@ -7,22 +7,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 
 /**
- * Completes the futures that Cairn returns, so that application callbacks never run on an engine thread or inside another caller's call. Internal.
- * <p>
- * One thread, the worker, runs the tasks in order. A second one watches it while tasks are queued, and takes over if a callback blocks: the
- * callback may be waiting for a future further back in the queue. Tasks that callbacks caused have a queue of their own, and the two queues
- * take turns, so a backlog of blocking callbacks cannot use up all threads before any of them gets its result.
- * <p>
- * A full heap loses no task. The worker is started before a future is handed out ({@link #reserve}), queuing and waiting allocate nothing (hence a
- * monitor, not a {@code ReentrantLock}), and a task that runs out of memory is run again.
- * <p>
- * Threads start on demand and end when idle or closed. Any thread may call; the lock is never held while a task runs.
+ * Completes the futures that Cairn returns, so that application callbacks never run on an engine thread or inside another caller's call. Internal and
+ * thread-safe.
+ *
+ * <p>A worker thread runs the tasks in order. While tasks are queued, a watcher thread monitors the worker and replaces it if a callback blocks,
+ * because that callback may be waiting for a future later in the queue. Tasks that originate in callbacks have a separate queue, and the worker
+ * alternates between the two. Otherwise a backlog of blocking callbacks could exhaust the threads before any of them got its result.
+ *
+ * <p>No task is lost if the heap is full. The worker is started before a future is returned ({@link #reserve}). Queuing and waiting do not allocate,
+ * which is why the lock is a monitor and not a {@code ReentrantLock}. A task that runs out of memory is retried.
+ *
+ * <p>Threads start on demand, and exit when idle or closed. The lock is never held while a task runs.
  */
 public final class CallbackExecutor implements AutoCloseable {
     private static final int THREADS_MAX = 256;
     private static final int BACKLOG_MAX = 1 << 16;
     private static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    /** A callback that waits in native code looks runnable: it is passed after this many checks. */
+    /** A callback blocked in native code appears runnable, so the watcher also replaces a worker that made no progress for this many checks. */
     private static final int RUNNABLE_CHECKS_MAX = 50;
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long FULL_HEAP_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -77,9 +78,8 @@ public final class CallbackExecutor implements AutoCloseable {
     }
 
     /**
-     * @param source completed by a thread of Cairn.
-     * @param <T>    type of the result.
-     * @return a future with the same outcome that is safe to give to the application.
+     * Returns a future with the same outcome as {@code source}, whose callbacks run on this executor instead of on the engine thread that completes
+     * the source.
      */
     public <T> CompletableFuture<T> relay(final CompletableFuture<T> source) {
         if (source.isDone()) {
@@ -100,7 +100,7 @@ public final class CallbackExecutor implements AutoCloseable {
         return Thread.currentThread() instanceof CallbackThread;
     }
 
-    /** Slows a caller down who outruns the callbacks. It is not blocked, because it may hold a lock that they need. */
+    /** Delays a caller that submits faster than callbacks complete. It never blocks indefinitely, because it may hold a lock that they need. */
     void throttle() {
         if (backlog > BACKLOG_MAX && !isCallbackThread()) {
             LockSupport.parkNanos(CHECK_NS * (backlog / BACKLOG_MAX));
@@ -110,10 +110,10 @@ public final class CallbackExecutor implements AutoCloseable {
     /**
      * Keeps a worker alive until {@link #release}.
      *
-     * @throws OutOfMemoryError if there is none and none can be started; nothing is reserved then.
+     * @throws OutOfMemoryError if a worker cannot be started; nothing is reserved in that case.
      */
     void reserve() {
-        // Counted first: either a worker that is about to end sees the count, or this sees that it has ended.
+        // Increment first: either an exiting worker sees the reservation, or this thread sees that the worker has exited.
         reservations.incrementAndGet();
         if (worker != null) {
             return;
@@ -130,14 +130,14 @@ public final class CallbackExecutor implements AutoCloseable {
         }
     }
 
-    /** The task of a reservation is queued, or will never be. */
+    /** Ends a reservation, once its task has been queued or is no longer needed. */
     void release() {
         if (reservations.decrementAndGet() == 0 && isClosed) {
             LockSupport.unpark(worker);
         }
     }
 
-    /** Never fails. Without a reservation, the task may have to wait until a later one starts a worker. */
+    /** Queues a task, and never throws. Without a reservation, the task may have to wait until a later task succeeds in starting a worker. */
     void execute(final Callback task) {
         Thread toWake = null;
         synchronized (lock) {
@@ -164,7 +164,7 @@ public final class CallbackExecutor implements AutoCloseable {
         }
     }
 
-    /** @return null if no thread can be had now; the next task tries again. */
+    /** Starts a thread, or returns null if that is not possible now. The next task tries again. */
     private Thread tryStart() {
         try {
             return start();
@@ -173,7 +173,7 @@ public final class CallbackExecutor implements AutoCloseable {
         }
     }
 
-    /** @return null at the limit; the next thread whose callback returns then takes the free role. */
+    /** Starts a thread, or returns null at the thread limit. The next thread to finish a callback then takes the vacant role. */
     private Thread start() {
         if (threadCount == THREADS_MAX) {
             return null;
@@ -220,7 +220,7 @@ public final class CallbackExecutor implements AutoCloseable {
         }
     }
 
-    /** @return null if there is none, or this thread was replaced while it ran the last one. */
+    /** Returns the next task; null if there is none, or if this thread was replaced as the worker during its last task. */
     private Callback takeTask(final Thread self) {
         synchronized (lock) {
             if (worker == null) {
@@ -289,7 +289,7 @@ public final class CallbackExecutor implements AutoCloseable {
         }
     }
 
-    /** @return true if nothing woke this thread for as long as an idle one lives. */
+    /** Parks this thread. Returns true if the full idle timeout passed without a wake-up. */
     private boolean parkIdle() {
         final long startNs = System.nanoTime();
         park(IDLE_NS);
@@ -297,12 +297,12 @@ public final class CallbackExecutor implements AutoCloseable {
     }
 
     private void park(final long timeoutNs) {
-        // An interrupt that was meant for a callback is only an early wake-up here.
+        // Clear any interrupt that was meant for a callback, because it would prevent parking.
         Thread.interrupted();
         LockSupport.parkNanos(this, timeoutNs);
     }
 
-    /** Threads end as soon as they have nothing to do. Queued and later tasks still run. */
+    /** Makes the threads exit as soon as they are idle. Queued tasks, and tasks submitted later, still run. */
     @Override
     public void close() {
         synchronized (lock) {

@@ -7,17 +7,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /**
- * What ties a client to its engine.
+ * The buffers and callbacks that connect a client to its engine.
  *
- * @param ingress     shared ring to the Sequencer.
- * @param channel     this client's reply ring.
- * @param inFlightMax window of this client.
- * @param isOpen      false once the engine takes no more requests.
- * @param hasEnded    true once the engine's agents have stopped, so that no answer follows.
- * @param onIngress   after a request was written: wakes a parked Sequencer, or nothing.
- * @param driver      before replies are read: does the engine's work in invoker mode, or nothing.
- * @param lender      does some of the engine's work on the thread of who waits for an answer; null where only the engine's threads do it.
- * @param onClose     gives the channel back.
+ * @param ingress the request ring to the Sequencer, shared by all clients.
+ * @param channel this client's reply ring.
+ * @param inFlightMax the maximum number of requests that this client may have in flight.
+ * @param isOpen returns false once the engine stops accepting requests.
+ * @param hasEnded returns true once the engine's agents have stopped, after which no reply arrives.
+ * @param onIngress called after a request is written, to wake a parked Sequencer; may do nothing.
+ * @param driver called before replies are read, to run the engine in invoker mode; otherwise does nothing.
+ * @param lender runs a duty cycle of the engine on a waiting caller's thread; null if only the engine's threads run it.
+ * @param onClose releases the channel.
  */
 public record ClientLink(
     ManyToOneRingBuffer ingress,
@@ -30,7 +30,7 @@ public record ClientLink(
     IntSupplier lender,
     Runnable onClose) {
 
-    /** Of a client that only waits, whoever does the engine's work. */
+    /** Creates a link whose client never runs the engine while it waits. */
     public ClientLink(
         final ManyToOneRingBuffer ingress,
         final ClientChannel channel,
@@ -44,7 +44,7 @@ public record ClientLink(
     }
 
     /**
-     * With the channel's former class.
+     * Creates a link from the former channel class.
      *
      * @deprecated pass a {@link ClientChannel}.
      */

@@ -33,19 +33,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /**
- * A client inside the engine's process: writes into the ingress ring, reads its own reply ring. Allocation-free in steady state.
+ * A client that writes requests to the ingress ring and reads replies from its own reply ring. Allocation-free in steady state, and for one thread at
+ * a time.
  *
- * <p>A correlation id is a counter with, in its low bits, the slot of the window that the request holds until it is answered; the slot
- * remembers the serial. Refusals overtake outcomes, so ids alone would not stay within a window of each other.
+ * <p>Each request occupies a slot of the client's window until its reply arrives, and the slot stores the request's session sequence number (serial).
+ * A correlation id is a counter with the slot in its low bits. The counter alone cannot index the window, because rejections overtake other replies.
  *
- * <p>Each answer's room in the ring is given back before the next is handed over, not at the end of a batch: a handler that asks again from
- * within gets its answers while the batch goes on, and the window promises room for no more than one window of them.
+ * <p>Each reply's space in the ring is released before the next reply is delivered, not at the end of the batch. A handler may send new requests
+ * whose replies arrive during the batch, and the ring only has room for one window of replies.
  */
 public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHandler {
     private static final int NO_FLAGS = 0;
     private static final int NO_INDEX = -1;
     private static final long ANSWERED = -1;
-    /** Where a command for one key is encoded, so that a session header fits before it. */
+    /** The scratch offset at which single-key commands are encoded, which leaves room for a session header before them. */
     private static final int BODY = EntryDescriptor.SESSION_HEADER_LENGTH;
     private static final int SLOT_BITS = 20;
     private static final int SLOT_MASK = (1 << SLOT_BITS) - 1;
@@ -67,7 +68,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private final KeyValueLookup lookup = new KeyValueLookup();
     private final UnsafeBuffer keyBuffer = new UnsafeBuffer(0, 0);
     private final MutableDirectBuffer scratch = new ExpandableArrayBuffer(512);
-    /** Null where every get takes the pipeline. */
+    /** Null if every get goes through the pipeline. */
     private final LocalGet localGet;
 
     private SessionIdentity session;
@@ -82,19 +83,19 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private Call<?> copyTarget;
 
     /**
-     * @param link    where requests and replies travel, and how to reach the engine.
-     * @param session null for commands that need not be exactly-once.
+     * Creates a client on the given link.
+     *
+     * @param session the session for exactly-once commands; null for none.
      */
     public EmbeddedClient(final ClientLink link, final SessionIdentity session) {
         this(link, session, null);
     }
 
     /**
-     * Internal.
+     * Creates a client that can serve gets on the calling thread. Internal.
      *
-     * @param link    to the engine.
-     * @param session of the client, or null.
-     * @param reads   of an engine in this process, or null.
+     * @param session the session for exactly-once commands; null for none.
+     * @param reads the reader of an engine in this process; null to send every get through the pipeline.
      */
     public EmbeddedClient(final ClientLink link, final SessionIdentity session, final LocalReads reads) {
         localGet = reads == null || reads.needsReadIndex() ? null : new LocalGet(reads, link.channel().bodyBytesMax());
@@ -118,16 +119,12 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
     }
 
-    /** @return the session, or null. */
+    /** Returns the current session, or null if there is none. */
     public SessionIdentity session() {
         return session;
     }
 
-    /**
-     * Goes on in another session, or in none. Requests in flight stay in the one that they were made in.
-     *
-     * @param value the session of the commands that follow, or null.
-     */
+    /** Sets the session for subsequent commands; null for none. Requests in flight stay in their original session. */
     public void session(final SessionIdentity value) {
         Arrays.fill(serials, 0);
         session = value;
@@ -187,12 +184,12 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
             scratch, 0, tableId, from.buffer(), from.offset(), from.length(), to.buffer(), to.offset(), to.length(), keysMax));
     }
 
-    /** A query for the number of keys of a table. */
+    /** Queries the number of keys in a table. */
     long count(final int tableId) {
         return query(scratch, 0, commands.encodeCount(scratch, 0, tableId));
     }
 
-    /** A query for many keys at once; the answer has the rows of those that are there. */
+    /** Queries many keys at once. The reply has a row for each key that exists. */
     long getMany(final int tableId, final List<byte[]> keys) {
         lookup.begin(scratch, 0, tableId, channel.bodyBytesMax());
         for (final byte[] key : keys) {
@@ -204,7 +201,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long scan(final int tableId, final ScanRange range) {
-        // A page that gets here: what answers it may hold more than the ring of this client.
+        // Limit the page to this client's reply ring, which may be smaller than the server's reply buffer.
         final int wanted = range.bytesMax();
         range.bytesMax(wanted == 0 ? channel.bodyBytesMax() : Math.min(wanted, channel.bodyBytesMax()));
         final int length = commands.encodeScan(scratch, 0, tableId, range);
@@ -239,7 +236,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
             return request(IngressDescriptor.COMMAND, NO_FLAGS, command, offset, length);
         }
         if (session.nextSerial() - session.acknowledgedSerial() > Limits.SESSION_WINDOW_MAX) {
-            // The session would refuse it: so many results wait for this client.
+            // Too many results are unacknowledged, so the session would reject the command.
             channel.onBackPressured();
             return ReplyStatus.BACK_PRESSURED;
         }
@@ -247,31 +244,24 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     /**
-     * A command with a serial of the caller's choosing: what a client that came back after a crash sends again.
+     * Sends a command with an explicit sequence number, for example to repeat a command after a client crash.
      *
-     * @param serial  of the session.
-     * @param command buffer of the command.
-     * @param offset  of the command.
-     * @param length  in bytes.
-     * @return correlation id, or a negative status.
+     * @return the correlation id, or a negative status.
      */
     public long sessionCommand(final long serial, final DirectBuffer command, final int offset, final int length) {
         return sessionCommand(serial, identity().acknowledgedSerial(), command, offset, length);
     }
 
     /**
-     * A command with a serial of the caller's choosing, for one who passes results on and has them only once they arrived there.
+     * Sends a command with an explicit sequence number and acknowledgement. Intended for a proxy, which may acknowledge a result only after its own
+     * client has received it.
      *
-     * @param serial             of the session.
-     * @param acknowledgedSerial results up to this serial need not be kept any more.
-     * @param command            buffer of the command.
-     * @param offset             of the command.
-     * @param length             in bytes.
-     * @return correlation id, or a negative status.
+     * @param acknowledgedSerial the session may discard the results up to this sequence number.
+     * @return the correlation id, or a negative status.
      */
     public long sessionCommand(
         final long serial, final long acknowledgedSerial, final DirectBuffer command, final int offset, final int length) {
-        // As in request(): whatever can be wrong is found before the claim.
+        // Validate before claiming ring space: an uncommitted claim would block the ring forever.
         final SessionIdentity within = identity();
         command.boundsCheck(offset, length);
         final int total = EntryDescriptor.SESSION_HEADER_LENGTH + length;
@@ -334,12 +324,12 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     /**
-     * Opens a session; the answer's body is what the session table says.
+     * Opens or resumes a session. The reply holds the session id and its last executed sequence number, as two longs.
      *
-     * @param timeoutMs log time without a command after which it expires.
-     * @param window    results it may leave unacknowledged.
-     * @param name      bytes of its name; empty for none.
-     * @return correlation id, or a negative status.
+     * @param timeoutMs the log time without a command after which the session expires.
+     * @param window the maximum number of unacknowledged results.
+     * @param name the session's name; empty for an anonymous session.
+     * @return the correlation id, or a negative status.
      */
     public long openSession(final long timeoutMs, final int window, final byte[] name) {
         final int length = EntryDescriptor.encodeOpen(scratch, 0, timeoutMs, window, name);
@@ -349,8 +339,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     /**
      * Closes a session.
      *
-     * @param sessionId its id.
-     * @return correlation id, or a negative status.
+     * @return the correlation id, or a negative status.
      */
     public long closeSession(final long sessionId) {
         scratch.putLong(0, sessionId);
@@ -358,9 +347,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     /**
-     * Asks for an fsync of the log, at any durability level. The answer OK means that a majority has synced everything up to its index.
+     * Requests an fsync of the log, at any durability level. An OK reply means that a majority has fsynced all entries up to the reply's index.
      *
-     * @return correlation id, or a negative status.
+     * @return the correlation id, or a negative status.
      */
     public long sync() {
         scratch.putLong(0, SessionTable.SYNC_ID);
@@ -368,7 +357,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     private long request(final int typeId, final int flags, final DirectBuffer payload, final int offset, final int length) {
-        // An exception between claim and commit would leave a gap in the ring that nobody gets past.
+        // Validate before claiming ring space: an uncommitted claim would block the ring forever.
         payload.boundsCheck(offset, length);
         final int claim = claim(typeId, length);
         if (claim < 0) {
@@ -389,7 +378,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
             channel.onBackPressured();
             return ReplyStatus.BACK_PRESSURED;
         }
-        // Between claim and commit no exception may come: the ring would have a gap that nobody gets past.
+        // Probe the stack first: an overflow between claim and commit would block the ring forever.
         if (!isStackChecked) {
             StackGuard.require(nextSequence);
         }
@@ -417,7 +406,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return nextSequence << SLOT_BITS | freeSlots[inFlight];
     }
 
-    /** @param serial 0 outside a session. */
+    /** Assigns the next free slot to a request and returns its correlation id. {@code serial} is 0 outside a session. */
     private long occupySlot(final long serial) {
         final long correlationId = nextCorrelationId();
         serials[slotOf(correlationId)] = serial;
@@ -437,12 +426,14 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
     }
 
-    /** @return true if waiting callers do the engine's work. */
+    /** Returns true if waiting callers run the engine's duty cycle. */
     boolean runsEngine() {
         return lender != null;
     }
 
-    /** While waiting, any thread: does some of the engine's work, where callers do. @return amount of work done. */
+    /**
+     * Runs a duty cycle of the engine if the threading mode lets callers do so, and returns the amount of work done. Any waiting thread may call it.
+     */
     int lend() {
         return lender == null ? 0 : lender.getAsInt();
     }
@@ -472,7 +463,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return count;
     }
 
-    /** As {@link #poll(ReplyHandler, int)}, and says nothing about what is asked next. */
+    /** Like {@link #poll(ReplyHandler, int)}, but leaves {@link #isAwaited} unchanged. */
     private int takeReplies(final ReplyHandler replyHandler, final int limit) {
         drive();
         if (!hasLocalReply() || limit <= 0) {
@@ -487,19 +478,19 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return localGet != null && localGet.hasReply();
     }
 
-    /** In invoker mode: one duty cycle of the engine. */
+    /** Runs one duty cycle of the engine in invoker mode. */
     void drive() {
         driver.run();
     }
 
-    /** Any thread: the caller stops running the engine, so the engine's own thread has to. */
+    /** Wakes the engine's thread, because the caller is about to stop running the engine. Thread-safe. */
     void wakeEngine() {
         if (lender != null) {
             onIngress.run();
         }
     }
 
-    /** The owner checks the stack before each request, so this client need not. */
+    /** Disables the stack probe before each request, for an owner that probes the stack itself. */
     void skipStackCheck() {
         isStackChecked = true;
     }
@@ -521,17 +512,17 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return inFlightMax;
     }
 
-    /** Takes the replies that are there, without driving the engine. */
+    /** Delivers the available replies without driving the engine. */
     int readReplies(final ReplyHandler replyHandler, final int limit) {
-        // Looked at first: what the agents answered before they stopped is in the ring by then.
+        // Read this flag before the ring: if the agents have stopped, all their replies are then visible.
         final boolean isLast = hasEnded.getAsBoolean();
         handler = replyHandler;
         final int count = channel.replies().controlledRead(this, limit);
-        // A read that took nothing may only have come to the end of the ring, to go on at its start.
+        // Check the size too: an empty read may just have reached the point where the ring wraps.
         return count == 0 && isLast && inFlight > 0 && channel.replies().size() == 0 ? answerUnknown(limit) : count;
     }
 
-    /** The engine has stopped: nobody else will answer. */
+    /** Completes outstanding requests with {@code UNKNOWN}, after the engine has stopped. */
     private int answerUnknown(final int limit) {
         int count = 0;
         for (int slot = 0; slot < inFlightMax && count < limit; slot++) {
@@ -558,21 +549,21 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         if (settle(correlationId, status, index)) {
             handler.onReply(correlationId, status, index, buffer, offset + ReplyDescriptor.HEADER_LENGTH, length - ReplyDescriptor.HEADER_LENGTH);
         }
-        // The reply to a get that the handler sent precedes those to its later requests.
+        // If the handler made a local get, stop here so that its reply is delivered before those of later requests.
         return hasLocalReply() ? Action.BREAK : Action.COMMIT;
     }
 
-    /** Frees the slot of a request. @return false if it was answered before. */
+    /** Frees a request's slot and updates the session. Returns false if the request already had a reply. */
     private boolean settle(final long correlationId, final int status, final long index) {
         final int slot = slotOf(correlationId);
         if (outstanding[slot] != correlationId) {
-            // The engine failed, UNKNOWN was answered, and an agent got this far all the same.
+            // A late reply from a failed engine: the request was already completed with UNKNOWN.
             return false;
         }
         free(slot);
         final long serial = serials[slot];
         serials[slot] = 0;
-        // An unknown outcome uses its serial up: were the next command given it, it might be taken for a repetition.
+        // An unknown outcome consumes its sequence number. If the next command reused it, that command could be treated as a duplicate.
         if (serial != 0 && status != ReplyStatus.UNKNOWN) {
             if (isPassedOver(status, index)) {
                 onNotExecuted(serial);
@@ -583,24 +574,13 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return true;
     }
 
-    /**
-     * Whether a command of a session was not executed, so that its serial is used again.
-     *
-     * @param status of its answer.
-     * @param index  of its answer.
-     * @return true then.
-     */
+    /** Returns true if a reply with this status and index means that the session command was not executed, so that its sequence number is reused. */
     public static boolean isPassedOver(final int status, final long index) {
         return status != ReplyStatus.UNKNOWN &&
             (index < 0 || status == ApplyStatus.SESSION_GAP || status == ApplyStatus.SESSION_WINDOW_EXCEEDED);
     }
 
-    /**
-     * The place in the window that a request holds until it is answered.
-     *
-     * @param correlationId of the request.
-     * @return 0 to the window's length − 1.
-     */
+    /** Returns the window slot that a request occupies until its reply, from 0 to the window size − 1. */
     public static int slotOf(final long correlationId) {
         return (int)correlationId & SLOT_MASK;
     }

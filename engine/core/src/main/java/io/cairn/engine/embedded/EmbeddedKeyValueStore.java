@@ -24,9 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/**
- * Blocking calls and futures over one {@link EmbeddedClient}, for any number of threads.
- */
+/** A thread-safe {@link KeyValueStore} built on an {@link EmbeddedClient}. */
 public final class EmbeddedKeyValueStore implements KeyValueStore {
     private static final int NAME = 0;
 
@@ -35,10 +33,12 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     private final EmbeddedTable defaultTable;
 
     /**
-     * @param client           of this store alone, outside any session.
-     * @param sessionTimeoutNs log time after which the store's session expires when it sends nothing.
-     * @param isInvoker        true when whoever waits does the engine's work.
-     * @param versions         for who reads a range of one moment.
+     * Creates a store that owns the given client.
+     *
+     * @param client a client without a session, used only by this store.
+     * @param sessionTimeoutNs the log time without a command after which the store's session expires.
+     * @param isInvoker true if waiting callers must drive the engine.
+     * @param versions pins versions of the state for iterators.
      */
     public EmbeddedKeyValueStore(
         final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
@@ -52,12 +52,9 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     /**
-     * A store whose ranges cannot be iterated.
+     * Creates a store that does not support iterators.
      *
-     * @param client           of this store alone, outside any session.
-     * @param sessionTimeoutNs log time after which the store's session expires when it sends nothing.
-     * @param isInvoker        true when whoever waits does the engine's work.
-     * @deprecated stores come from {@code StorageEngine.keyValueStore()} and {@code CairnClient.keyValueStore()}.
+     * @deprecated use {@code StorageEngine.keyValueStore()} or {@code CairnClient.keyValueStore()}.
      */
     @Deprecated
     public EmbeddedKeyValueStore(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker) {
@@ -141,7 +138,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     private static List<String> names(final KeyValueReplies answer) {
         final List<String> names = new ArrayList<>(answer.rows());
         if (answer.hasMore()) {
-            // Names have no pages: some of them would pass for all.
+            // The table list has no paging, so fail instead of returning a partial list.
             throw new KeyValueException(ApplyStatus.REPLY_TOO_LONG);
         }
         final Bytes name = new Bytes();
@@ -151,7 +148,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
         return names;
     }
 
-    /** Beyond ASCII the machine refuses a name, whatever bytes it comes in. */
+    /** Encodes a table name. The state machine rejects names that are not ASCII. */
     private static byte[] bytes(final String name) {
         return name.getBytes(StandardCharsets.UTF_8);
     }

@@ -8,18 +8,18 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Commands and queries as bytes over one {@link EmbeddedClient}, for any number of threads.
- */
+/** A thread-safe {@link MachineClient} built on an {@link EmbeddedClient}. */
 public final class EmbeddedMachineClient implements MachineClient {
     private static final Call.Decoder<Answer> DECODER = new AnswerDecoder();
 
     private final StoreCalls calls;
 
     /**
-     * @param client           of this alone, outside any session.
-     * @param sessionTimeoutNs log time after which the session expires when it sends nothing.
-     * @param isInvoker        true when whoever waits does the engine's work.
+     * Creates a machine client that owns the given client.
+     *
+     * @param client a client without a session, used only by this object.
+     * @param sessionTimeoutNs the log time without a command after which the session expires.
+     * @param isInvoker true if waiting callers must drive the engine.
      */
     public EmbeddedMachineClient(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker) {
         this(StoreGroup.alone(client, sessionTimeoutNs, isInvoker, null));

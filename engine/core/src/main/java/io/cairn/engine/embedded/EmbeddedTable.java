@@ -23,16 +23,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/**
- * One table of a store: encodes its requests and decodes their answers. Any thread.
- */
+/** One table of a store: encodes its requests and decodes their replies. Thread-safe. */
 final class EmbeddedTable implements KeyValueTable {
     private static final int KEY = 0;
     private static final int VALUE = 1;
     private static final int EXPECTED = 2;
     private static final int AFTER = 3;
     private static final byte[] ANY_KEY = {0};
-    /** An iterator over at most so many bytes copies them instead of pinning the state. */
+    /** An iterator copies a range of up to this many bytes instead of pinning the state. */
     private static final int COPIED_RANGE_BYTES_MAX = 4 << 10;
 
     private final StoreGroup group;
@@ -40,7 +38,7 @@ final class EmbeddedTable implements KeyValueTable {
     private final String name;
     private final int id;
     private final boolean isAwaited;
-    /** This table, for requests whose caller waits for the answer. */
+    /** The blocking view of this table, whose methods return futures that are already complete. */
     private final EmbeddedTable awaited;
 
     EmbeddedTable(final StoreGroup group, final StoreCalls calls, final String name, final int id) {
@@ -69,7 +67,7 @@ final class EmbeddedTable implements KeyValueTable {
         preload(key, null);
     }
 
-    /** Only a caller that waits anyway may be made to read from the disk. */
+    /** Loads a key's pages into the cache before a blocking write. Asynchronous callers skip this, because it may wait for the disk. */
     private void preload(final byte[] key, final byte[] plainValue) {
         final LocalReads reads = isAwaited ? calls.localReads() : null;
         if (reads != null) {
@@ -81,7 +79,7 @@ final class EmbeddedTable implements KeyValueTable {
         return calls.query(isAwaited, request, decoder);
     }
 
-    /** Does not wait for the answer, even if the caller of this table does. */
+    /** Sends a query without waiting for the reply, even on the blocking view. */
     <T> CompletableFuture<T> queryAsync(final Call.Request request, final Call.Decoder<T> decoder) {
         return calls.query(false, request, decoder);
     }
@@ -116,7 +114,7 @@ final class EmbeddedTable implements KeyValueTable {
             (status, index, answer) -> status == ApplyStatus.OK);
     }
 
-    /** @return the reader for a linearizable read on this thread; null if the read must go through the pipeline. */
+    /** Returns the reader for a linearizable read on this thread, or null if the read must go through the pipeline. */
     private LocalReads localReads() {
         final LocalReads reads = calls.localReads();
         if (reads != null && reads.needsReadIndex()) {
@@ -128,7 +126,10 @@ final class EmbeddedTable implements KeyValueTable {
         return reads;
     }
 
-    /** Any query is answered only once the state is current. The Raft core confirms all that wait together in one round. */
+    /**
+     * Waits for a read index by sending a dummy get, which is answered only once the state is up to date. Raft confirms all waiting queries in one
+     * round.
+     */
     private long awaitReadIndex() {
         return await(awaited.get(ANY_KEY, (status, index, answer) -> index));
     }
@@ -151,7 +152,7 @@ final class EmbeddedTable implements KeyValueTable {
         return reads == null ? LocalReads.DECLINED : reads.get(id, key);
     }
 
-    /** @return null if the read must go through the pipeline; otherwise the span has its version. */
+    /** Reads the live state on this thread, and records the version in the span. Returns null if the read must go through the pipeline. */
     private <T> T readLocally(final ReadSpan span, final Function<LocalReads, T> read) {
         final LocalReads reads = localReads();
         final LiveState state = reads == null ? null : reads.state();
@@ -187,7 +188,7 @@ final class EmbeddedTable implements KeyValueTable {
         });
     }
 
-    /** @return the row in the reply to a get; null if there is none. */
+    /** Decodes the reply to a get. Returns null if the key is absent. */
     static Row row(final byte[] key, final int status, final KeyValueReplies answer) {
         return status == ApplyStatus.NOT_FOUND ? null : new Row(key, answer.value(new Bytes()).toArray(), answer.expiryMs());
     }
@@ -209,7 +210,7 @@ final class EmbeddedTable implements KeyValueTable {
         return Arrays.asList(rows.stream().map(row -> row == null ? null : row.value()).toArray(byte[][]::new));
     }
 
-    /** An earlier version of a member knows no query for many keys. */
+    /** Returns true if the member rejected the multi-key query, which older releases do not support. */
     private static boolean isUnknown(final Throwable failure) {
         final Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof KeyValueException refused && refused.status() == ApplyStatus.MALFORMED;
@@ -286,7 +287,7 @@ final class EmbeddedTable implements KeyValueTable {
         });
     }
 
-    /** Blocking, like the next two; the span takes the versions that were read. @param key that nobody changes. */
+    /** Reads a row, blocking, and records its version in the span. The caller must not modify the key afterwards. */
     Row readRow(final byte[] key, final ReadSpan span) {
         return await(awaited.getRow(key, span));
     }
@@ -300,12 +301,12 @@ final class EmbeddedTable implements KeyValueTable {
         return await(awaited.page(range, span));
     }
 
-    /** @return a version of all tables that is as current as a read that begins now; null if none can be had. */
+    /** Pins a version of all tables that is at least as recent as a read that begins now. Returns null if no version can be pinned. */
     PinnedReads tryPin() {
         return group.tryPin(this::awaitReadIndex);
     }
 
-    /** Blocking. @return the table of this name in the same store; null if there is none. */
+    /** Looks up another table of the same store, blocking. Returns null if it does not exist. */
     EmbeddedTable sibling(final String tableName) {
         final byte[] bytes = tableName.getBytes(StandardCharsets.UTF_8);
         return await(awaited.query(out -> out.client().tableByName(out.wrap(KEY, bytes)),
@@ -316,7 +317,7 @@ final class EmbeddedTable implements KeyValueTable {
         return group;
     }
 
-    /** Whether both tables belong to one engine or cluster. */
+    /** Returns true if both tables belong to the same engine or cluster. */
     boolean sharesStateWith(final EmbeddedTable other) {
         return group == other.group || knownHistoryId() != 0 && knownHistoryId() == other.knownHistoryId();
     }
@@ -328,7 +329,7 @@ final class EmbeddedTable implements KeyValueTable {
         return group.historyId();
     }
 
-    /** The newest version may be held by somebody who has not come as far as the one that answers here. */
+    /** Asks for a version that includes a read index, because the member that pins it may lag behind the one that serves queries. */
     @Override
     public RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");

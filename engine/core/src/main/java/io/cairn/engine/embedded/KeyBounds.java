@@ -8,8 +8,8 @@ import java.util.Arrays;
 /**
  * The bounds of a {@link KeyRange} as one half-open interval.
  *
- * @param low  inclusive; empty for no bound.
- * @param high exclusive; empty for no bound.
+ * @param low the inclusive lower bound; empty for none.
+ * @param high the exclusive upper bound; empty for none.
  */
 record KeyBounds(byte[] low, byte[] high) {
     static KeyBounds of(final KeyRange range) {
@@ -35,11 +35,11 @@ record KeyBounds(byte[] low, byte[] high) {
         return high.length == 0 || Arrays.compareUnsigned(key, high) < 0;
     }
 
-    /** @return the same keys, with bounds that are short enough for a request. */
+    /** Returns bounds that match the same keys, but do not exceed the maximum key length that a request allows. */
     KeyBounds shortened() {
         final byte[] shortLow = shorten(low);
         if (shortLow.length == 0 && low.length != 0) {
-            // After the greatest possible key.
+            // The lower bound is above the greatest possible key, so the range is empty.
             return new KeyBounds(new byte[1], new byte[1]);
         }
         return new KeyBounds(shortLow, shorten(high));
@@ -49,12 +49,12 @@ record KeyBounds(byte[] low, byte[] high) {
         return bound.length <= Limits.KEY_BYTES_MAX ? bound : prefixEnd(Arrays.copyOf(bound, Limits.KEY_BYTES_MAX));
     }
 
-    /** @return the smallest byte string that is greater. */
+    /** Returns the smallest byte string that is greater than the key. */
     static byte[] successor(final byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
     }
 
-    /** @return the smallest byte string after all that have the prefix; empty if there is none. */
+    /** Returns the smallest byte string that is greater than all strings with the prefix; empty if there is none. */
     private static byte[] prefixEnd(final byte[] prefix) {
         int length = prefix.length;
         while (length > 0 && prefix[length - 1] == (byte)0xFF) {

@@ -15,11 +15,11 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Advisory locks that let the transactions of one engine or client use a contended key one after the other. They only save attempts: the conditions
- * of a commit make it serializable, with or without them. Any thread; a waiting virtual thread does not pin its carrier.
- * <p>
- * A transaction gets all its keys at once, when each is free and no older transaction waits for it. It holds none while it waits, so there is no
- * deadlock, and it keeps its age when it has to wait again, so it does not starve. A holder whose lease has run out loses its keys to the waiters.
+ * Advisory locks that queue the transactions of one engine or client on contended keys. They only reduce retries: the conditions of a commit make it
+ * serializable with or without them. Thread-safe; a waiting virtual thread does not pin its carrier.
+ *
+ * <p>A transaction acquires all its keys at once, when each is free and no older transaction is waiting for it. It holds no key while it waits, which
+ * prevents deadlock. It keeps its age across attempts, which prevents starvation. A holder whose lease expires loses its keys to the waiters.
  */
 final class KeyQueues {
     private static final long LEASE_FIRST_NS = TimeUnit.SECONDS.toNanos(1);
@@ -27,7 +27,7 @@ final class KeyQueues {
     private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final ReentrantLock lock = new ReentrantLock();
-    /** Only keys that have a holder or a waiter. */
+    /** Has an entry only for keys with a holder or a waiter. */
     private final Map<Key, Queue> queues = new HashMap<>();
     private final long leaseFirstNs;
     private final long waitMaxNs;
@@ -35,16 +35,19 @@ final class KeyQueues {
 
     /** How a transaction uses a key. */
     enum Use {
-        /** It conflicts if the key changes. */
+        /** The transaction read the key, and conflicts if the key changes. */
         READ,
-        /** It overwrites the key without reading it. Such writes do not conflict with each other, so they queue only while a reader does. */
+        /**
+         * The transaction overwrites the key without reading it. Blind writes do not conflict with each other, so they queue only if a reader is
+         * queued.
+         */
         BLIND_WRITE
     }
 
     /**
-     * A key, or a range that was scanned. A range is only a name, independent of the keys in it.
+     * The name of a lock: a key or a scanned range. A range's lock is independent of the locks of the keys inside it.
      *
-     * @param end null for a single key.
+     * @param end the end of the range; null for a single key.
      */
     record Key(int tableId, byte[] start, byte[] end) {
         @Override
@@ -61,7 +64,7 @@ final class KeyQueues {
     private static final class Queue {
         private final NavigableSet<Turn> waiters = new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
         private Turn holder;
-        /** Among the holder and the waiters. */
+        /** The number of readers among the holder and the waiters. */
         private int readers;
     }
 
@@ -74,7 +77,7 @@ final class KeyQueues {
         this.waitMaxNs = waitMaxNs;
     }
 
-    /** In invoker mode a holder is further up the waiter's own stack, and cannot finish meanwhile. So it is passed at once. */
+    /** Returns queues with zero-length leases, for invoker mode. A holder is then further up the waiter's own stack, so waiting would deadlock. */
     static KeyQueues forOneThread() {
         return new KeyQueues(0, WAIT_MAX_NS);
     }
@@ -83,19 +86,19 @@ final class KeyQueues {
         return new Turn();
     }
 
-    /** The place of one transaction in the queues, over all its attempts. Called by the transaction's thread; fields are guarded by the lock. */
+    /** One transaction's place in the queues, across all its attempts. Used by the transaction's thread; the fields are guarded by the lock. */
     final class Turn implements AutoCloseable {
         private final Condition wakeup = lock.newCondition();
-        /** The keys that it holds, or else waits for. */
+        /** The keys that the transaction holds or is waiting for. */
         private final Map<Key, Use> joined = new HashMap<>();
-        /** 0 until it first asks for keys. Written only by the transaction's thread. */
+        /** The transaction's age, where lower is older; 0 until it first requests keys. Written only by the transaction's thread. */
         private long ticket;
         private long leaseEndNs;
         private int leasesLost;
         private boolean hasLostLease;
         private long waitedNs;
 
-        /** @return whether the attempt may commit: it holds the keys now, or was too slow to keep them and would be again. */
+        /** Returns true if the attempt may commit: either it now holds the keys, or it lost its lease and would probably lose it again on a retry. */
         boolean tryAcquire(final Map<Key, Use> keys) {
             lock.lock();
             try {
@@ -105,7 +108,7 @@ final class KeyQueues {
             }
         }
 
-        /** Waits until it holds the keys. */
+        /** Blocks until the transaction holds the keys. */
         void acquire(final Map<Key, Use> keys) {
             lock.lock();
             try {
@@ -183,7 +186,7 @@ final class KeyQueues {
             }
         }
 
-        /** Also ends the leases that have run out. */
+        /** Returns true if all keys are free and this transaction is first in each queue. Also revokes expired leases on those keys. */
         private boolean isNext() {
             boolean isNext = true;
             for (final Key key : joined.keySet()) {
@@ -199,7 +202,7 @@ final class KeyQueues {
             return isNext;
         }
 
-        /** A slow body gets a longer lease each time, until it can finish. */
+        /** Starts a lease. Its length doubles after each lost lease, up to a limit, so that a slow transaction can finish. */
         private void startLease() {
             leaseEndNs = System.nanoTime() + (leaseFirstNs << Math.min(leasesLost, LEASE_DOUBLINGS_MAX));
         }
@@ -221,7 +224,7 @@ final class KeyQueues {
             joined.clear();
         }
 
-        /** Releases the keys, or the place in their queues after a wait that failed. */
+        /** Releases the keys, or leaves their queues after a failed wait. */
         @Override
         public void close() {
             if (ticket != 0) {

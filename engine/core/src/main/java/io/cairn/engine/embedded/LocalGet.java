@@ -12,22 +12,22 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.Arrays;
 
 /**
- * A get of the allocation-free client that is read on the caller's thread, and its reply until the next poll. It is linearizable for the reasons in
- * {@link LocalReads}. Because a request must return at once, it makes one attempt and leaves conflicts and pages on disk to the pipeline.
- * <p>
- * Owner: the client's thread.
+ * Serves a get of the allocation-free client on the caller's thread, and holds the reply until the next poll. {@link LocalReads} explains why this is
+ * linearizable. A request must not block, so this class tries once, and falls back to the pipeline on a conflict or a cache miss.
+ *
+ * <p>Used only by the client's thread.
  */
 final class LocalGet {
     private static final int KEY_BYTES_MAX = 128;
     private static final int BODY_BYTES_MAX = 4096;
 
     private final LocalReads reads;
-    /** One for each length, because the tree takes a key as a whole array. */
+    /** One reusable array for each key length, because the tree takes a key as a whole array. */
     private final byte[][] keys = new byte[KEY_BYTES_MAX + 1][];
     private final UnsafeBuffer body;
     private long correlationId;
     private long index;
-    /** 0 if the key was not found: a stored value has a header. */
+    /** The length of the reply; 0 if the key was not found, since a stored value always has a header. */
     private int length;
     private boolean hasReply;
     private boolean isDelivering;
@@ -38,10 +38,10 @@ final class LocalGet {
         body = new UnsafeBuffer(new byte[Math.min(BODY_BYTES_MAX, bodyBytesMax)]);
     }
 
-    /** Only while the client has nothing in flight. @return false if the get has to take the pipeline. */
+    /** Tries to read the key. Returns false if the get must go through the pipeline. Call only while the client has nothing in flight. */
     boolean tryRead(final long id, final int tableId, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
         final LiveState state = reads.state();
-        // A handler that sends a get may still be reading the body.
+        // During delivery the handler may still be reading the body buffer, so it must not be overwritten.
         if (state == null || isDelivering || keyLength <= 0 || keyLength > KEY_BYTES_MAX) {
             return false;
         }
@@ -76,7 +76,8 @@ final class LocalGet {
             try {
                 tree.arena().exit(guard);
             } catch (final StackOverflowError overflow) {
-                // No method can be called here. A guard that stayed open would keep the cache from reusing any frame.
+                // The stack has no room for a method call, so count the guard as abandoned inline. An open guard would stop the cache from reusing
+                // frames.
                 if (guard > 0) {
                     synchronized (abandoned) {
                         abandoned[guard]++;

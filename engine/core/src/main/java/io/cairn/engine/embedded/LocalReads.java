@@ -22,24 +22,24 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Answers reads from the {@link LiveState} on the caller's thread. Internal. Any thread.
- * <p>
- * On a single node this is linearizable: only committed entries are applied, and each is published before its reply. On a member the caller must
- * first wait for a read index. A read that conflicts with the writer is retried. If it keeps conflicting, or is invalid, it is declined, and the
- * caller sends it through the pipeline, which is the one place that produces errors.
+ * Serves reads from the {@link LiveState} on the caller's thread. Internal and thread-safe.
+ *
+ * <p>On a single node this is linearizable, because only committed entries are applied and each is published before its reply. On a cluster member
+ * the caller must first wait for a read index. A read that conflicts with the writer is retried. If it keeps conflicting or is invalid, it is
+ * declined, and the caller sends it through the pipeline, which produces all error statuses.
  */
 public final class LocalReads {
-    /** The result of a get that is left to the pipeline. Compared by identity. */
+    /** The sentinel result of a get that must go through the pipeline. Compared by identity. */
     static final byte[] DECLINED = LiveState.CONFLICT;
 
     private static final int GET_ATTEMPTS = 64;
     private static final int ROWS_ATTEMPTS = 8;
-    /** In steps of {@link Backoff}: about 10 ms, enough for a writer that lost its core in the middle of an entry. */
+    /** The longest wait for the writer, in {@link Backoff} steps. About 10 ms, which covers a writer that was descheduled while applying an entry. */
     private static final int WAIT_STEPS_MAX = 500;
     private static final int EXPIRY_OFFSET = 1;
-    /** A guard keeps every frame that is read inside it, so a long scan takes several. */
+    /** A guard pins every cache frame read under it, so a scan opens a new guard after this many rows. */
     private static final int ROWS_PER_GUARD = 32;
-    /** Enough to close a guard and to start a prefetch. A miss checks the stack for itself. */
+    /** The stack needed to close a guard and start a prefetch. A cache miss probes the stack separately. */
     private static final int STACK_FRAMES = 5;
 
     private final Supplier<LiveState> states;
@@ -47,15 +47,17 @@ public final class LocalReads {
     private final int pageBytesMax;
     private final LongAdder answered;
 
-    /** A page and the last entry that it includes. */
+    /** A page of rows, and the index of the last entry that it reflects. */
     record IndexedPage(long index, Page page) {
     }
 
     /**
-     * @param states         gives the live state; null if there is none or the engine does not serve.
-     * @param needsReadIndex true on a member of a cluster.
-     * @param pageBytesMax   length of the longest reply of the pipeline, so that pages end at the same rows.
-     * @param answered       counts the reads.
+     * Creates a reader.
+     *
+     * @param states supplies the live state, or null if there is none or the engine is not serving.
+     * @param needsReadIndex true on a cluster member.
+     * @param pageBytesMax the maximum length of a pipeline reply, so that local pages end at the same rows.
+     * @param answered incremented for each read served.
      */
     public LocalReads(final Supplier<LiveState> states, final boolean needsReadIndex, final int pageBytesMax, final LongAdder answered) {
         this.states = states;
@@ -68,7 +70,7 @@ public final class LocalReads {
         return states.get() != null;
     }
 
-    /** @return null if there is none or the engine does not serve. */
+    /** Returns the live state, or null if there is none or the engine is not serving. */
     LiveState state() {
         return states.get();
     }
@@ -81,7 +83,7 @@ public final class LocalReads {
         return needsReadIndex;
     }
 
-    /** @return the value, null if there is none, or {@link #DECLINED}. Allocates only the value. */
+    /** Returns the value, null if the key is absent, or {@link #DECLINED}. Allocates only the value. */
     byte[] get(final int tableId, final byte[] key) {
         final LiveState state = states.get();
         if (state == null || !isValid(key)) {
@@ -106,10 +108,10 @@ public final class LocalReads {
     }
 
     /**
-     * Brings the pages of a key into the cache before it is written. Callers then wait for the disk side by side, instead of one after the other on
-     * the Applier. Does nothing where the state fits into the cache.
+     * Loads a key's pages into the cache before the key is written. Callers then wait for the disk in parallel, instead of serially on the Applier.
+     * Does nothing if the state fits in the cache.
      *
-     * @param plainValue of a put without a time to live, or null. Such a put need not wait for its leaf if it goes to the write buffer.
+     * @param plainValue the value of a put without a time to live, or null. If such a put goes to the write buffer, its leaf is only prefetched.
      */
     void preload(final int tableId, final byte[] key, final byte[] plainValue) {
         final LiveState state = states.get();
@@ -126,14 +128,14 @@ public final class LocalReads {
                     tree.find(version, key);
                 }
             } catch (final DamagedPageException ignore) {
-                // The Applier has been told, and the write waits for the state to be rebuilt.
+                // The damage has been reported to the Applier, and the write will wait until the state is rebuilt.
             } finally {
                 tree.arena().exit(guard);
             }
         }
     }
 
-    /** @return a row for each key, null for one that is absent, all of one moment; null if declined. */
+    /** Reads all keys from one version. Returns a row for each key, with null for an absent one, or null if the read is declined. */
     List<Row> rows(final int tableId, final List<byte[]> keys) {
         return read(tableId, key -> true, (state, tree, buffered, version, timeMs) -> {
             final List<Row> rows = new ArrayList<>(keys.size());
@@ -151,7 +153,7 @@ public final class LocalReads {
         }, keys.stream().allMatch(key -> isValid(key)));
     }
 
-    /** @return the first rows of the range that fit the length, possibly none, all of one moment; null if declined. */
+    /** Reads as many rows of the range as fit in {@code bytesMax}, possibly none, from one version. Returns null if the read is declined. */
     IndexedPage page(final int tableId, final KeyRange range, final int bytesMax) {
         final int longestBound = Math.max(Math.max(range.prefix().length, range.after().length), Math.max(range.from().length, range.to().length));
         final KeyBounds bounds = KeyBounds.of(range);
@@ -168,7 +170,7 @@ public final class LocalReads {
 
     @FunctionalInterface
     private interface Attempt<T> {
-        /** @return null on a conflict. */
+        /** Returns null if the read conflicted with the writer. */
         T read(LiveState state, OptimisticTree tree, NavigableMap<byte[], byte[]> buffered, long version, long timeMs);
     }
 
@@ -195,7 +197,7 @@ public final class LocalReads {
         return null;
     }
 
-    /** @return false on a conflict. */
+    /** Adds the tree's rows to the page. Returns false if the scan conflicted with the writer. */
     private static boolean scan(
         final OptimisticTree tree, final long version, final long timeMs, final KeyBounds bounds, final boolean isReversed, final PageBuilder page) {
         final byte[] start = isReversed ? bounds.high() : bounds.low();
@@ -231,7 +233,7 @@ public final class LocalReads {
         StackProbe.require(STACK_FRAMES, ThreadLocalRandom.current().nextInt());
     }
 
-    /** A damaged page is left to the pipeline, which waits for the state to be rebuilt. */
+    /** Looks up a key. Declines on a damaged page, because the pipeline can wait for the state to be rebuilt. */
     private static byte[] find(final OptimisticTree tree, final long version, final byte[] key, final long timeMs, final long[] expiryOut) {
         final PageMemory memory = tree.arena().memory();
         memory.awaitFrames();
@@ -245,7 +247,8 @@ public final class LocalReads {
             try {
                 tree.arena().exit(guard);
             } catch (final StackOverflowError overflow) {
-                // No method can be called here. A guard that stayed open would keep the cache from reusing any frame.
+                // The stack has no room for a method call, so count the guard as abandoned inline. An open guard would stop the cache from reusing
+                // frames.
                 if (guard > 0) {
                     synchronized (abandoned) {
                         abandoned[guard]++;
@@ -259,8 +262,8 @@ public final class LocalReads {
     /**
      * Decodes a {@link StoredValue}.
      *
-     * @param expiryOut takes the expiry time, unless it is null.
-     * @return the value, null if it is absent or has expired, {@link #DECLINED} on a conflict.
+     * @param expiryOut receives the expiry time; may be null.
+     * @return the value, null if it is absent or expired, or {@link #DECLINED} on a conflict.
      */
     private static byte[] value(final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut) {
         if (entry < 0) {
@@ -285,7 +288,7 @@ public final class LocalReads {
         return key.length > 0 && key.length <= Limits.KEY_BYTES_MAX;
     }
 
-    /** Waits for the entry that is being applied. That takes no I/O. @return a newer version, or a negative number to give up. */
+    /** Waits for the writer to finish the current entry, which involves no I/O. Returns the new version, or a negative number to give up. */
     private static long awaitNewer(final LiveState state, final long version) {
         for (int step = 0; step < WAIT_STEPS_MAX; step = Backoff.pause(step)) {
             final long newer = state.version();

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Many keys of one table, read in groups that fit one query. Each group is of one version: if its values need several replies and the state changes
- * between them, it and the keys after it are read from a pinned version. Where none can be had, the group is read again until its
- * replies are of one version. Each thread of the store in turn, one at a time.
+ * Reads many keys of one table, in groups that each fit in one query. Each group is read from one version. If its values need several replies and the
+ * state changes between them, the group and all later keys are read from a pinned version. If no version can be pinned, the group is read again until
+ * its replies agree. Different threads may use an instance, but only one at a time.
  */
 final class ManyKeys {
     static final int KEYS_MAX = 1_024;
@@ -31,19 +31,19 @@ final class ManyKeys {
     private ReadSpan groupSpan = new ReadSpan();
     private boolean canPin = true;
 
-    /** @param keys that nobody changes. */
+    /** The caller must not modify the keys afterwards. */
     ManyKeys(final EmbeddedTable table, final List<byte[]> keys) {
         this.table = table;
         this.keys = keys;
         rows = new Row[keys.size()];
     }
 
-    /** Asks for all of them; completes with a row for each, null for one that is not there. */
+    /** Reads all keys. The future completes with a row for each key, or null for an absent one. */
     CompletableFuture<List<Row>> read() {
         return readFrom(0).thenApply(end -> Arrays.asList(rows));
     }
 
-    /** Blocking. As {@link #read}, but the rows may be of several versions, which the span takes. */
+    /** Like {@link #read}, but blocks and may mix versions. The span records the versions that were read. */
     List<Row> readLive(final ReadSpan span) {
         int next = 0;
         while (next < keys.size()) {
@@ -59,7 +59,7 @@ final class ManyKeys {
 
     private Call.Decoder<Integer> decoder(final int from, final int until, final ReadSpan span) {
         return (status, index, answer) -> {
-            // Parts that are asked for at once may be answered on two connections.
+            // Concurrent parts may be decoded by different threads, on two connections.
             synchronized (span) {
                 span.add(index);
             }
@@ -69,7 +69,7 @@ final class ManyKeys {
 
     private CompletableFuture<Integer> readFrom(final int from) {
         CompletableFuture<Integer> next = CompletableFuture.completedFuture(from);
-        // A loop for answers that are there already, where thenCompose would recurse.
+        // Loop over replies that are already complete, because thenCompose would recurse and could overflow the stack.
         while (next.isDone() && !next.isCompletedExceptionally()) {
             if (!groupSpan.isOneVersion()) {
                 return next.thenApply(ignore -> reread()).thenCompose(this::readFrom);
@@ -88,7 +88,10 @@ final class ManyKeys {
         return next.thenCompose(this::readFrom);
     }
 
-    /** Blocks: for an asynchronous call this is a callback, which may. @return the first key that is still to be read. */
+    /**
+     * Reads the current group again from one version, and returns the position of the next key to read. It blocks, which is safe for an asynchronous
+     * call because it then runs as a callback.
+     */
     private int reread() {
         Arrays.fill(rows, groupStart, rows.length, null);
         groupSpan = new ReadSpan();
@@ -106,7 +109,7 @@ final class ManyKeys {
         }
     }
 
-    /** Splits the group into parts that fit one reply each and asks for all at once, so that a write seldom comes between their answers. */
+    /** Splits the group into parts that each fit in one reply, and sends them all at once so that a write is unlikely to fall between them. */
     private int rereadLive() {
         List<Integer> bounds = List.of(groupStart, groupEnd);
         for (int count = 0; count < REREADS_MAX; count++) {
@@ -146,9 +149,9 @@ final class ManyKeys {
     }
 
     /**
-     * Rows come in the order of the keys; a key without one is not there.
+     * Stores the rows of a reply, which has them in request order and omits absent keys.
      *
-     * @return the first key that is still to be asked for: the answer may have been full before.
+     * @return the position of the next key to read; less than {@code until} if the reply was full.
      */
     private int take(final KeyValueReplies answer, final int from, final int until) {
         final boolean isFull = answer.hasMore();

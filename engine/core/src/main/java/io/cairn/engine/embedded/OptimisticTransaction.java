@@ -19,13 +19,13 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * One attempt of a transaction. It commits as one conditional batch: everything that was read is a condition, so the batch takes effect only if the
- * body would have seen the same at the batch's place in the log. That makes transactions serializable in log order. After a crash the batch is in
- * the log whole or not at all, and an unknown outcome is reported and never retried. An attempt that wrote nothing takes its place in that order at
- * the version that it read.
+ * One attempt of a transaction. It commits as one conditional batch in which every read is a condition. The batch therefore takes effect only if the
+ * body would have read the same values at the batch's position in the log, which makes transactions serializable in log order. After a crash the
+ * batch is either entirely in the log or absent. An unknown outcome is reported and never retried. A read-only attempt is serialized at the version
+ * that it read.
  */
 final class OptimisticTransaction {
-    /** The attempt whose body runs on this thread. */
+    /** The attempt whose body is running on this thread. */
     private static final ThreadLocal<OptimisticTransaction> CURRENT = new ThreadLocal<>();
 
     private final EmbeddedTable defaultTable;
@@ -34,18 +34,18 @@ final class OptimisticTransaction {
     private final ReadSpan span = new ReadSpan();
     private final Map<Integer, TransactionTable> tables = new TreeMap<>();
     private final Map<String, EmbeddedTable> tablesByName = new HashMap<>();
-    /** The attempt in whose body this one runs, or null. */
+    /** The enclosing attempt on this thread, or null. */
     private final OptimisticTransaction outer = CURRENT.get();
     private boolean hasContradictoryReads;
     private boolean isOver;
 
-    /** @param pinned closed when the body ends; null to read the live state. */
+    /** @param pinned the version to read, which is closed when the body ends; null to read the live state. */
     OptimisticTransaction(final EmbeddedTable defaultTable, final PinnedReads pinned) {
         this.defaultTable = defaultTable;
         this.pinned = pinned;
     }
 
-    /** Refuses a transaction inside another on the same engine or cluster. */
+    /** Rejects a transaction nested in another on the same engine or cluster. */
     static void checkNotNested(final EmbeddedTable table) {
         for (OptimisticTransaction attempt = CURRENT.get(); attempt != null; attempt = attempt.outer) {
             if (table.sharesStateWith(attempt.defaultTable)) {
@@ -55,7 +55,10 @@ final class OptimisticTransaction {
         }
     }
 
-    /** In invoker mode, callbacks run on the thread of a body that waits for a store. They are no part of it, and may start transactions. */
+    /**
+     * Runs a callback outside the current transaction. In invoker mode, callbacks run on the thread of a waiting transaction body, but are not part
+     * of that transaction and may start their own.
+     */
     static void runOutside(final Callback callback) {
         final OptimisticTransaction waiting = CURRENT.get();
         try {
@@ -81,7 +84,7 @@ final class OptimisticTransaction {
 
     Transaction table(final KeyValueTable table) {
         checkActive();
-        // A store, or an application's wrapper, passes on the table that does its work.
+        // Unwrap the table: a store or an application's wrapper passes its underlying table to call().
         final KeyValueTable inner = Objects.requireNonNull(table, "table").call(CompletableFuture::completedFuture);
         final EmbeddedTable own = inner instanceof EmbeddedTable embedded ? embedded : ownTableLike(inner);
         if (own == null || !defaultTable.sharesStateWith(own)) {
@@ -91,7 +94,7 @@ final class OptimisticTransaction {
         return tables.computeIfAbsent(own.id(), id -> new TransactionTable(this, own));
     }
 
-    /** A wrapper that does not delegate {@code call} hides its engine, so only its name and id can be checked. */
+    /** Finds the table by name and id, for a wrapper that does not delegate {@code call} and so hides its engine. Returns null if none matches. */
     private EmbeddedTable ownTableLike(final KeyValueTable wrapper) {
         final EmbeddedTable own = tablesByName.computeIfAbsent(wrapper.name(), defaultTable::sibling);
         return own != null && own.id() == wrapper.id() ? own : null;
@@ -111,7 +114,7 @@ final class OptimisticTransaction {
         return pinned == null ? table.readPage(range, span) : pinned.page(table.id(), range);
     }
 
-    /** Two reads of one key disagreed. */
+    /** Records that two reads of the same key returned different values. */
     void onContradiction() {
         hasContradictoryReads = true;
     }
@@ -120,14 +123,14 @@ final class OptimisticTransaction {
         return hasContradictoryReads;
     }
 
-    /** @return why its pinned version was lost while the body ran; null if it was not. */
+    /** Returns the error with which the pinned version was lost while the body ran, or null if it was not lost. */
     KeyValueException versionLoss() {
         return pinned == null ? null : pinned.loss();
     }
 
     /**
-     * Whether one version holds everything that the body read. A few gets that span versions are repeated together, which costs far less than
-     * pinning a version.
+     * Returns true if all reads are consistent with one version. If a few gets saw different versions, they are validated by reading them again
+     * together, which is much cheaper than pinning a version.
      */
     boolean hasConsistentReads() {
         if (span.isOneVersion()) {
@@ -140,7 +143,7 @@ final class OptimisticTransaction {
         return tables.values().stream().allMatch(table -> table.readsAreCurrent(again) && again.isOneVersion());
     }
 
-    /** @return null if the body wrote nothing. */
+    /** Returns the conditional batch to commit, or null if the body wrote nothing. */
     WriteBatch toBatch() {
         final int writes = sum(TransactionTable::writeCount);
         if (writes == 0) {
@@ -155,7 +158,7 @@ final class OptimisticTransaction {
         return batch;
     }
 
-    /** @return a batch that demands what the body read; null if that is more than a batch holds. */
+    /** Returns a batch with a condition for each read, or null if the reads exceed the limits of a batch. */
     WriteBatch toConditions() {
         if (sum(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX || sum(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
             return null;
@@ -165,7 +168,7 @@ final class OptimisticTransaction {
         return batch;
     }
 
-    /** @return the keys that it wrote, and the scanned ranges that it wrote into. */
+    /** Returns the keys that the attempt wrote, and the scanned ranges that contain any of them. */
     Map<KeyQueues.Key, KeyQueues.Use> writtenKeys() {
         final Map<KeyQueues.Key, KeyQueues.Use> keys = new HashMap<>();
         tables.values().forEach(table -> table.addWrittenKeys(keys));

@@ -11,9 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 
-/**
- * Collects the rows of one page of a scan: merges the tree's rows with the buffered puts of the range, up to the limits. One thread.
- */
+/** Builds one page of a scan by merging the tree's rows with the puts in the write buffer, up to the row and byte limits. Not thread-safe. */
 final class PageBuilder {
     private final NavigableMap<byte[], byte[]> buffered;
     private final boolean isReversed;
@@ -24,7 +22,7 @@ final class PageBuilder {
     private long length = KeyValueReplies.ROWS_HEADER;
     private boolean hasMore;
 
-    /** @param buffered the puts inside the range that are newer than the tree; consumed. */
+    /** @param buffered the puts in the range that are newer than the tree; the builder removes them from this map. */
     PageBuilder(final KeyRange range, final NavigableMap<byte[], byte[]> buffered, final int bytesMax) {
         this.buffered = buffered;
         this.bytesMax = bytesMax;
@@ -34,7 +32,7 @@ final class PageBuilder {
         nextBuffered = pollBuffered();
     }
 
-    /** Takes the tree's next row. @return false once the page is full. */
+    /** Adds the tree's next row, after any buffered puts that precede it. Returns false once the page is full. */
     boolean add(final byte[] key, final byte[] value, final long expiryMs) {
         while (nextBuffered != null) {
             final int order = Arrays.compareUnsigned(nextBuffered.getKey(), key);
@@ -48,7 +46,7 @@ final class PageBuilder {
         return append(key, value, expiryMs);
     }
 
-    /** After the tree's last row, or once the page is full. */
+    /** Adds the remaining buffered puts and returns the page. Call after the tree's last row, or once the page is full. */
     Page build() {
         while (nextBuffered != null && !hasMore) {
             appendBuffered();

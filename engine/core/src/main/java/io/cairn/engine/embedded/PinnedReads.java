@@ -22,13 +22,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Reads of one pinned version, for a transaction or a {@code multiGet}. They fail as reads of the live state do. One thread. */
+/** Reads from one pinned version, for a transaction or a {@code multiGet}. Failures are reported like those of ordinary reads. Not thread-safe. */
 final class PinnedReads implements AutoCloseable {
     private static final long PERMIT_WAIT_S = 10;
 
     private final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
     private final Version version;
-    /** Null if this holds no permit. */
+    /** Null if no permit was acquired. */
     private final Semaphore permits;
     private KeyValueException loss;
 
@@ -38,8 +38,10 @@ final class PinnedReads implements AutoCloseable {
     }
 
     /**
-     * @param permits bounds the versions that are open at once; ignored after a long wait, since their holders may be waiting for this thread.
-     * @return null if queries are answered but no version can be had: the members are in invoker mode, of an early release, or hold too many.
+     * Pins a version that includes the read index.
+     *
+     * @param permits limits the number of open versions. Ignored after a long wait, because the holders may be waiting for this thread.
+     * @return null if the members cannot pin a version: they are in invoker mode, run an older release, or already hold too many.
      */
     static PinnedReads tryOpen(final Semaphore permits, final LongSupplier readIndex, final Version.Source source) {
         boolean hasPermit = false;
@@ -77,9 +79,9 @@ final class PinnedReads implements AutoCloseable {
         }
     }
 
-    /** @return null if the key is absent. */
+    /** Returns the row of a key, or null if the key is absent. */
     Row row(final int tableId, final byte[] key) {
-        // A longer one may not even fit into a request.
+        // Check the length here, because an oversized key might not even fit in a request.
         if (key.length > Limits.KEY_BYTES_MAX) {
             throw new KeyValueException(ApplyStatus.KEY_TOO_LONG);
         }
@@ -87,7 +89,7 @@ final class PinnedReads implements AutoCloseable {
         return EmbeddedTable.row(key, answer.status(), replies(answer));
     }
 
-    /** @return the rows of the keys that exist, as many as fit a reply. */
+    /** Returns the rows of the keys that exist, as many as fit in one reply. */
     KeyValueReplies rows(final int tableId, final List<byte[]> keys) {
         final KeyValueLookup lookup = new KeyValueLookup().begin(query, 0, tableId, 0);
         keys.forEach(key -> lookup.add(new UnsafeBuffer(key), 0, key.length));
@@ -98,7 +100,7 @@ final class PinnedReads implements AutoCloseable {
         return EmbeddedTable.page(replies(ask(VersionRows.encodeScan(query, tableId, range))));
     }
 
-    /** @return why the version is gone, as when the member that held it has failed; null while it is not. */
+    /** Returns the error with which the version was lost, for example because its member failed; null if it is still available. */
     KeyValueException loss() {
         return loss;
     }

@@ -1,8 +1,8 @@
 package io.cairn.engine.embedded;
 
-/** Finds out whether several reads of the live state all saw the same version. One thread at a time. */
+/** Tracks whether several reads of the live state all saw the same version. Not thread-safe. */
 final class ReadSpan {
-    /** The index of a read during which the state changed. */
+    /** The index to record for a read during which the state changed. */
     static final long UNKNOWN = -1;
 
     private static final long TIME_OF_ENTRY = -1;
@@ -12,12 +12,12 @@ final class ReadSpan {
     private long firstIndex;
     private long firstTimeMs;
 
-    /** Notes a query that was answered at this index. */
+    /** Records a query that the pipeline answered at the given index. */
     void add(final long index) {
         add(index, TIME_OF_ENTRY);
     }
 
-    /** Notes a read on the caller's thread, which may see the log time of the next entry before its index. */
+    /** Records a read on the caller's thread. The log time is compared too, because the writer may publish the next entry's time before its index. */
     void add(final long index, final long timeMs) {
         if (isEmpty) {
             isEmpty = false;
@@ -28,7 +28,7 @@ final class ReadSpan {
         }
     }
 
-    /** @return true also after a single read, which is atomic by itself. */
+    /** Returns true if all reads saw one version. Always true after a single read, which is atomic. */
     boolean isOneVersion() {
         return isOneVersion;
     }

@@ -1,16 +1,15 @@
 package io.cairn.engine.embedded;
 
 /**
- * The numbers that make a command of a client unique: its session and a serial, and what the client has seen of the results.
+ * The client's side of a session: the session id, the next sequence number (serial), and the last acknowledged one. Used only by the client's thread.
  *
- * <p>Serials start at 1 and have no gaps. One that was refused before it took effect is used again for the next command, so a refusal in the
- * middle of a window lets everything behind it be refused as a gap, in order, and the window starts again at the refused serial. Owner: the
- * client's thread.
+ * <p>Sequence numbers start at 1 and have no gaps. If a command is rejected without being executed, the next command reuses its number. The server
+ * rejects the later commands in flight because of the gap, and the client resumes from the rejected number.
  *
- * <p>Only the first refusal of a window winds back. Interleaving: 5 and 6 are sent, 5 is refused, the next commands are sent as 5 and 6, and
- * only now the refusal of the first 6 as a gap arrives. Were it to wind back to 6, the command after that would be taken for a repetition of
- * the second 6 and acknowledged with its result, without ever taking effect. So whoever winds back forgets the serials of all that is in
- * flight behind: what becomes of those is known.
+ * <p>Only the first rejection in a window rewinds the sequence. For example, 5 and 6 are sent, 5 is rejected, and two new commands are sent as 5 and
+ * 6. Then the gap rejection of the first 6 arrives. Rewinding to 6 would make the next command look like a duplicate of the second 6, so it would be
+ * acknowledged without taking effect. On a rewind, the client therefore forgets the sequence numbers of all later commands in flight, which are
+ * certain to be rejected.
  */
 public final class SessionIdentity {
     private final long sessionId;
@@ -19,9 +18,11 @@ public final class SessionIdentity {
     private long acknowledgedSerial;
 
     /**
-     * @param sessionId  from the reply that opened the session.
-     * @param nextSerial serial of the next command.
-     * @param resumed    true when the session was there already under its name.
+     * Creates the identity of an open session.
+     *
+     * @param sessionId the id from the reply that opened the session.
+     * @param nextSerial the sequence number of the next command.
+     * @param resumed true if a session with this name already existed.
      */
     public SessionIdentity(final long sessionId, final long nextSerial, final boolean resumed) {
         this.sessionId = sessionId;
@@ -30,17 +31,17 @@ public final class SessionIdentity {
         this.acknowledgedSerial = nextSerial - 1;
     }
 
-    /** @return id of the session. */
+    /** Returns the session id. */
     public long sessionId() {
         return sessionId;
     }
 
-    /** @return true when the session was there already under its name, false when it was opened. */
+    /** Returns true if an existing named session was resumed; false if a new one was opened. */
     public boolean isResumed() {
         return resumed;
     }
 
-    /** @return serial that the next command gets. */
+    /** Returns the sequence number that the next command will get. */
     public long nextSerial() {
         return nextSerial;
     }
@@ -59,8 +60,8 @@ public final class SessionIdentity {
     }
 
     /**
-     * @return true when the next command gets this serial again, and everything in flight behind it will be refused as a gap; false when a
-     * repetition of what took effect long ago was refused, which changes nothing.
+     * Rewinds so that the next command reuses this sequence number. Returns false, and changes nothing, if the number is already acknowledged or has
+     * not been issued.
      */
     boolean windBack(final long serial) {
         if (serial <= acknowledgedSerial || serial >= nextSerial) {

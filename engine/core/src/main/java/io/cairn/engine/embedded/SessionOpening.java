@@ -11,9 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/**
- * Opens a session and waits for it: the control path of a client.
- */
+/** Opens a session for an {@link EmbeddedClient}, and blocks until the reply arrives. */
 public final class SessionOpening {
     private static final long WAIT_NS = TimeUnit.MICROSECONDS.toNanos(20);
 
@@ -26,14 +24,14 @@ public final class SessionOpening {
     }
 
     /**
-     * Open or resume a session.
+     * Opens or resumes a session.
      *
-     * @param client    used by this call only.
-     * @param name      empty for a session without a name.
-     * @param timeoutNs log time without a command after which it expires.
-     * @param isServing false once nobody will answer.
-     * @return its identity; the next serial is the one after the last that took effect.
-     * @throws KeyValueException when it is refused.
+     * @param client a client with nothing in flight, which no other thread uses during this call.
+     * @param name the session's name; empty for an anonymous session.
+     * @param timeoutNs the log time without a command after which the session expires.
+     * @param isServing returns false once no reply can arrive.
+     * @return the session, whose next sequence number follows the last one executed.
+     * @throws KeyValueException if the request is rejected.
      */
     public static SessionIdentity open(
         final EmbeddedClient client, final String name, final long timeoutNs, final BooleanSupplier isServing) {

@@ -14,13 +14,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * The calls of one store: chooses their connection, and turns them into futures. Any thread.
- * <p>
- * A blocking call gets a future that is already complete, so whatever depends on it runs on the caller's own thread. The futures of asynchronous
- * calls are completed by the {@link CallbackExecutor}.
- * <p>
- * A read must see the asynchronous commands that the store made before. While any of them is unanswered, reads follow them through the same
- * connection. Blocking commands of other threads are concurrent with a read, and never delay it.
+ * Routes the calls of one store to a connection, and turns them into futures. Thread-safe.
+ *
+ * <p>A blocking call returns a future that is already complete, so dependent stages run on the caller's thread. The {@link CallbackExecutor}
+ * completes the futures of asynchronous calls.
+ *
+ * <p>A read must see the store's earlier asynchronous commands. While any of them is in flight, reads follow them through the command connection.
+ * Blocking commands of other threads are concurrent with a read, and never delay it.
  */
 final class StoreCalls {
     private static final long AWAIT_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -43,12 +43,12 @@ final class StoreCalls {
         this.isInvoker = isInvoker;
     }
 
-    /** @return a pinned state that includes at least the given entry. */
+    /** Pins a state that includes the entry at {@code leastIndex}. */
     Version version(final long leastIndex) {
         return group.version(leastIndex);
     }
 
-    /** @return the reader of the live state; null if a read that begins now must go through the pipeline. */
+    /** Returns the reader of the live state, or null if a read that begins now must go through the pipeline. */
     LocalReads localReads() {
         return localReads != null && asyncCommands.get() == 0 && !isClosed.get() && localReads.isAvailable() ? localReads : null;
     }
@@ -67,7 +67,10 @@ final class StoreCalls {
         return await(submit(commands, Call.Kind.SYNC, true, out -> out.client().sync(), decoder.unsupportedAs(ApplyStatus.SESSION_EXPIRED)));
     }
 
-    /** The future of a local read. An asynchronous one completes later, or a chain of callbacks that each read would be a recursion. */
+    /**
+     * Wraps the result of a local read in a future. An asynchronous read completes later, so that a chain of callbacks that each read does not
+     * recurse.
+     */
     <T> CompletableFuture<T> result(final boolean isBlocking, final T value) {
         if (isBlocking) {
             return CompletableFuture.completedFuture(value);
@@ -102,9 +105,9 @@ final class StoreCalls {
         }
     }
 
-    /** Counts a call as open. @return false if the store is closed. */
+    /** Counts a call as open. Returns false if the store is closed. */
     private boolean enter(final Call.Kind kind) {
-        // Counted first: either close() waits for this call, or this call sees that the store is closed.
+        // Increment first: either close() waits for this call, or this call sees that the store is closed.
         openCalls.getAndIncrement();
         if (isClosed.get()) {
             openCalls.getAndDecrement();
@@ -120,7 +123,7 @@ final class StoreCalls {
         return CompletableFuture.failedFuture(new KeyValueException(ReplyStatus.CLOSED));
     }
 
-    /** Everything is allocated before the call is counted, because only its completion takes the counts back. */
+    /** Allocates everything before incrementing the counters, because only the call's completion decrements them. */
     private <T> CompletableFuture<T> submitAsync(
         final StoreConnection connection, final Call.Kind kind, final Call.Request request, final Call.Decoder<T> decoder) {
         if (isClosed.get()) {
@@ -188,7 +191,10 @@ final class StoreCalls {
             openCalls.getAndDecrement();
         }
 
-        /** For a call that was refused before it was sent. Its caller still waits, so no callback is attached yet. */
+        /**
+         * Completes the future inline, for a call rejected before it was sent. That is safe because the caller has not yet received the future, so it
+         * has no callbacks. Returns false if the heap is full.
+         */
         private boolean completeAtOnce() {
             try {
                 complete();
@@ -221,7 +227,7 @@ final class StoreCalls {
         }
     }
 
-    /** Not by {@code join()}, which would run the future's other callbacks on this thread. One of those may block before this one is run. */
+    /** Waits without {@code join()}, which could run the future's other callbacks on this thread, where they might block it. */
     private void awaitDone(final CompletableFuture<?> future) {
         final Thread caller = Thread.currentThread();
         if (!isInvoker) {
@@ -244,14 +250,16 @@ final class StoreCalls {
         return new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited; the request may take effect");
     }
 
-    /** Waits for the calls in flight, and for a limited time for their callbacks, which may need a lock of the caller. */
+    /**
+     * Waits for the calls in flight, then for their callbacks. The second wait is bounded, because a callback may need a lock that the caller holds.
+     */
     void close() {
         if (isClosed.getAndSet(true)) {
             return;
         }
         final boolean isInterrupted = Thread.interrupted();
         int idleCount = 0;
-        // In invoker mode an unfinished blocking call is further up this stack.
+        // In invoker mode, do not wait for openCalls: an unfinished blocking call is further up this thread's stack.
         while (isInvoker ? commands.isBusy() : openCalls.get() != 0) {
             idleCount = commands.drive(idleCount);
         }

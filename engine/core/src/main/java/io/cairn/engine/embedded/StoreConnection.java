@@ -13,10 +13,10 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Lets any number of threads share one {@link CallWindow}, by flat combining (Hendler, Incze, Shavit and Tzafrir, SPAA 2010).
- * <p>
- * A caller queues its call and asks for a round. So does the thread that has written replies. Whoever finds no round in progress runs the window
- * for everyone; the others return at once, and the running thread goes round again for them. A caller then spins briefly, or runs the engine where
- * callers do, and parks until its result is there.
+ *
+ * <p>A round processes the available replies and sends the queued calls. A caller requests a round when it submits a call, and the engine requests
+ * one after writing replies. If no round is in progress, the requesting thread runs it for all callers. Otherwise the thread that is already running
+ * does another round. While it waits for its result, a caller runs the engine if the threading mode allows, or spins briefly, and then parks.
  */
 final class StoreConnection {
     private static final int IDLE = 0;
@@ -25,7 +25,7 @@ final class StoreConnection {
     private static final int SPINS = 100;
     private static final int YIELDS = 200;
     private static final int CORES = Runtime.getRuntime().availableProcessors();
-    /** A parked caller is woken. This bounds its wait if the engine fails while its threads are blocked. */
+    /** A parked caller is normally unparked. This timeout covers an engine that fails while its threads are blocked. */
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RETRY_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
@@ -34,14 +34,14 @@ final class StoreConnection {
     private final Outlined<Call<?>> idling = this::idle;
     private final EmbeddedClient client;
     private final CallWindow window;
-    /** Null unless callers run the fsync. */
+    /** Null unless callers run the fsync on their own threads. */
     private final BlockedCallers blocked;
     private final CallbackExecutor callbacks;
     private final boolean isInvoker;
     private final boolean areRepliesSlow;
     private final boolean isRemote;
     private final Queue<Call<?>> queued = new ConcurrentLinkedQueue<>();
-    /** Guarded by itself. */
+    /** Callbacks that wait to run in invoker mode. Guarded by its own monitor. */
     private final Callback.Queue invokerTasks = new Callback.Queue();
     private final Callback retry = new Callback(true) {
         @Override
@@ -56,13 +56,13 @@ final class StoreConnection {
     private final Backoff yieldBackoff = new Backoff();
     private volatile boolean isRetryScheduled;
     private volatile boolean isClosing;
-    /** Approximate: callers count without synchronization. */
+    /** Varies the argument of the stack probe. Updated without synchronization, because lost updates are harmless. */
     private long submittedCount;
 
     /**
-     * @param isInvoker      true if there is no other thread: a waiting caller does the engine's work and completes futures.
-     * @param areRepliesSlow true if a reply waits for an fsync or the network, which takes longer than parking.
-     * @param isRemote       true if every reply crosses the network: callers park without spinning.
+     * @param isInvoker true if the engine has no threads, so that waiting callers must drive it and complete futures.
+     * @param areRepliesSlow true if replies wait for an fsync or the network, which takes longer than parking.
+     * @param isRemote true if every reply crosses the network, in which case callers park without spinning.
      */
     StoreConnection(
         final EmbeddedClient client,
@@ -84,12 +84,12 @@ final class StoreConnection {
         }
     }
 
-    /** A stack overflow must come here, and not in the middle of a round that others depend on. */
+    /** Probes the stack, so that an overflow happens here and not in the middle of a round that other callers depend on. */
     void requireStack() {
         StackGuard.requireForRound(submittedCount++);
     }
 
-    /** Whether this thread may run a blocking command directly. If so, it need not {@link #requireStack}. */
+    /** Returns true if this thread may run a blocking command as a direct command. A true result implies the check of {@link #requireStack}. */
     boolean allowsDirect() {
         return !areRepliesSlow && client.runsEngine() && client.channel().direct() != null && StackGuard.isEnoughForDirect(submittedCount++);
     }
@@ -121,7 +121,7 @@ final class StoreConnection {
         return 0;
     }
 
-    /** On the caller's thread. */
+    /** Queues the calling thread's own call, or fails it if the heap is full. */
     private void enqueue(final Call<?> call) {
         try {
             queued.add(call);
@@ -137,7 +137,7 @@ final class StoreConnection {
         }
     }
 
-    /** Threads are unparked after the round, because one of them may take this thread's core. */
+    /** Runs rounds until no more are requested. Waiters are unparked only after a round has ended, because they may preempt this thread. */
     private long run(final Call<?> own) {
         Call<?> unqueued = own;
         boolean isAgain;
@@ -161,7 +161,7 @@ final class StoreConnection {
         try {
             exchange(own);
         } catch (final OutOfMemoryError ex) {
-            // The window allocates nothing outside a call, but the JVM does when it runs code for the first time.
+            // Even allocation-free code can run out of memory, because the JVM allocates when it runs code for the first time.
             if (own != null && !own.isSent && !own.isDone) {
                 own.fail(ex);
             }
@@ -172,7 +172,7 @@ final class StoreConnection {
     private void exchange(final Call<?> own) {
         window.receive();
         Call<?> next = queued.peek();
-        // A call stays in the queue if a round ends between sending and removing it.
+        // Skip calls that are already sent or done: an error can end a round between sending a call and dequeuing it.
         while (next != null && (next.isSent || next.isDone || window.offer(next, false))) {
             queued.remove();
             next = queued.peek();
@@ -191,7 +191,7 @@ final class StoreConnection {
         }
     }
 
-    /** No reply will start the next round: other clients have filled the request ring, or the channel does not signal. */
+    /** Schedules a delayed round, for when no reply will trigger one: other clients have filled the ingress ring, or the channel does not signal. */
     private void scheduleRetry() {
         if (!isInvoker && !isRetryScheduled) {
             isRetryScheduled = true;
@@ -199,7 +199,7 @@ final class StoreConnection {
         }
     }
 
-    /** Before a future is handed out, so that {@link #dispatch} cannot fail. {@link #release} must follow. */
+    /** Reserves a callback thread before a future is returned, so that {@link #dispatch} cannot fail. {@link #release} must follow. */
     void reserve() {
         if (!isInvoker) {
             callbacks.reserve();
@@ -212,7 +212,7 @@ final class StoreConnection {
         }
     }
 
-    /** Runs a task that may run application code, once that is safe. */
+    /** Queues a task that may run application code, so that it runs outside any round. */
     void dispatch(final Callback task) {
         if (isInvoker) {
             synchronized (invokerTasks) {
@@ -223,7 +223,7 @@ final class StoreConnection {
         }
     }
 
-    /** An interrupt ends the wait only after the call is sent, which a full window delays. */
+    /** Waits for a submitted call. An interrupt ends the wait only after the call has been sent, which a full window can delay. */
     private boolean await(final Call<?> call) {
         final boolean isCounted = isCounted(call);
         if (isCounted) {
@@ -278,12 +278,12 @@ final class StoreConnection {
         return idleCount + 1;
     }
 
-    /** Polling through an fsync saves a wake-up, but needs a core for each caller, and is not worth one under a light load. */
+    /** Spinning through an fsync saves a wake-up, but needs a core for each caller, and is not worth the CPU under a light load. */
     private boolean isPollingWorthwhile() {
         return client.inFlight() < Math.max(2, CORES) && !client.channel().isLoadLight();
     }
 
-    /** One step of a wait that nobody signals. In invoker mode it does the engine's work. @return the next idle count. */
+    /** Performs one step of a polling wait, and returns the next idle count. In invoker mode it also drives the engine and runs callbacks. */
     int drive(final int idleCount) {
         requireStack();
         final int inFlight = client.inFlight();
@@ -308,12 +308,12 @@ final class StoreConnection {
         }
     }
 
-    /** Invoker mode only. */
+    /** Returns true if any call is queued or in flight. Safe only in invoker mode. */
     boolean isBusy() {
         return client.inFlight() > 0 || window.hasRetries() || !queued.isEmpty();
     }
 
-    /** Ends the session, unless there is none or it is in use. The next command opens another. */
+    /** Closes the session, unless there is none or commands are in flight. The next command opens a new one. */
     void closeSession() {
         final Call<Void> call = new Call<>(
             Call.Kind.CLOSE_SESSION, to -> client.closeSession(client.session().sessionId()), (status, index, answer) -> null, null);
@@ -321,7 +321,7 @@ final class StoreConnection {
         submit(call);
     }
 
-    /** Releases the client as soon as nothing is in flight. Later calls fail with {@code CLOSED}. */
+    /** Closes the client as soon as nothing is in flight. Later calls fail with {@code CLOSED}. */
     void close() {
         isClosing = true;
         combine();

@@ -10,11 +10,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the stores of one engine or remote client share, so that a store costs a few objects: a connection with a session for commands, on an engine
- * a second one for queries, the reader of the live state, the queues of transactions, and the callback threads. Internal. Any thread.
+ * The resources that all stores of one engine or remote client share, so that each store costs only a few objects. These are the command connection
+ * and its session, a query connection on an embedded engine, the reader of the live state, the transaction queues and the callback threads. Internal
+ * and thread-safe.
  */
 public final class StoreGroup implements AutoCloseable {
-    /** A member holds few versions for each client, and iterators need some too. */
+    /** Limits the versions pinned for transactions and multi-gets, because a member allows only a few per client and iterators need some too. */
     private static final int REMOTE_PINS_MAX = 4;
 
     private final CallbackExecutor callbacks = new CallbackExecutor();
@@ -35,19 +36,21 @@ public final class StoreGroup implements AutoCloseable {
     private enum Kind {
         /** The stores of an engine in this process. */
         LOCAL,
-        /** The stores of a remote client. Queries share the connection of the commands. */
+        /** The stores of a remote client. Queries and commands share one connection. */
         REMOTE,
-        /** One store that owns its client, and closes it. */
+        /** A single store that owns and closes its client. */
         SINGLE
     }
 
     /**
-     * @param clients          makes a client outside any session.
-     * @param sessionTimeoutNs log time after which an idle session expires.
-     * @param isInvoker        true if a waiting caller does the engine's work.
-     * @param areRepliesSlow   true if commands wait for an fsync or the network.
-     * @param localReads       of the engine; null if every read is a query.
-     * @param versions         for iterators.
+     * Creates the group of an embedded engine.
+     *
+     * @param clients creates a client without a session.
+     * @param sessionTimeoutNs the log time after which an idle session expires.
+     * @param isInvoker true if waiting callers must drive the engine.
+     * @param areRepliesSlow true if commands wait for an fsync or the network.
+     * @param localReads the reader of the live state; null to send every read through the pipeline.
+     * @param versions pins versions of the state.
      */
     public StoreGroup(
         final Supplier<EmbeddedClient> clients,
@@ -78,22 +81,23 @@ public final class StoreGroup implements AutoCloseable {
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
-    /** @return the calls of a store that has a client to itself, and closes it. */
+    /** Creates a group for a single store that owns the client, and joins it. */
     static StoreCalls alone(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
         return single(client, sessionTimeoutNs, isInvoker, versions).join();
     }
 
-    /** @return the group of such a store, which has to join it. */
+    /** Creates a group for a single store that owns the client. The store must then call {@link #join}. */
     static StoreGroup single(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
         return new StoreGroup(Kind.SINGLE, () -> client, sessionTimeoutNs, isInvoker, true, null, versions);
     }
 
     /**
-     * @param clients          makes a client of a cluster; called once, for the first store.
-     * @param sessionTimeoutNs log time after which an idle session expires.
-     * @param isInvoker        true if a waiting caller does the network's work.
-     * @param versions         for iterators.
-     * @return the stores of a remote client.
+     * Creates the group of a remote client.
+     *
+     * @param clients creates a client of the cluster; called once, for the first store.
+     * @param sessionTimeoutNs the log time after which an idle session expires.
+     * @param isInvoker true if waiting callers must drive the network.
+     * @param versions pins versions of the state.
      */
     public static StoreGroup remote(
         final Supplier<EmbeddedClient> clients, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
@@ -101,27 +105,26 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     /**
-     * For a member or a remote client: lets its transactions use tables that were opened through another one of the same cluster.
+     * Identifies the cluster, so that transactions can use tables opened through another member or client of the same cluster.
      *
-     * @param clusterHistoryId gives the history of the cluster, 0 while it is unknown.
-     * @return this.
+     * @param clusterHistoryId supplies the cluster's history id, or 0 while it is unknown.
      */
     public StoreGroup inCluster(final LongSupplier clusterHistoryId) {
         historyId = clusterHistoryId;
         return this;
     }
 
-    /** @return a new store. */
+    /** Returns a new store. */
     public KeyValueStore keyValueStore() {
         return new EmbeddedKeyValueStore(this);
     }
 
-    /** @return a new client for a custom state machine. */
+    /** Returns a new client of a custom state machine. */
     public MachineClient machineClient() {
         return new EmbeddedMachineClient(join());
     }
 
-    /** @return where the engine's futures are completed. */
+    /** Returns the executor that completes the futures given to the application. */
     public CallbackExecutor callbacks() {
         return callbacks;
     }
@@ -133,7 +136,7 @@ public final class StoreGroup implements AutoCloseable {
         return new StoreCalls(this, commands, localReads, isInvoker);
     }
 
-    /** A store makes its first command. The session ends when the last such store is closed. */
+    /** Called on a store's first command. The session is closed when the last store that has used it is closed. */
     void useSession() {
         sessionUsers.incrementAndGet();
     }
@@ -165,7 +168,7 @@ public final class StoreGroup implements AutoCloseable {
         return versions.open(leastIndex);
     }
 
-    /** @param readIndex waits for the index that the version must include. */
+    /** @param readIndex waits for and returns the index that the version must include. */
     PinnedReads tryPin(final LongSupplier readIndex) {
         return PinnedReads.tryOpen(pins, readIndex, this::version);
     }
@@ -174,7 +177,7 @@ public final class StoreGroup implements AutoCloseable {
         return keyQueues;
     }
 
-    /** @return 0 outside a cluster, and before its first reply. */
+    /** Returns the cluster's history id; 0 on a single node, and before the cluster's first reply. */
     long historyId() {
         return historyId.getAsLong();
     }
@@ -183,7 +186,7 @@ public final class StoreGroup implements AutoCloseable {
         return new StoreConnection(clients.get(), sessionTimeoutNs, callbacks, isInvoker, areRepliesSlow, kind == Kind.REMOTE);
     }
 
-    /** After the engine has stopped: ends the calls in flight, and frees rings and threads even if stores are still open. */
+    /** Completes the calls in flight, and releases rings and threads even if stores are still open. Call after the engine has stopped. */
     @Override
     public synchronized void close() {
         if (commands != null) {

@@ -17,10 +17,10 @@ import java.util.function.Function;
 /**
  * Runs the attempts of one transaction on the caller's thread.
  * <ul>
- * <li>An attempt that wrote commits only while it holds its keys in the {@link KeyQueues}. If another transaction has them, it logs nothing, waits
- * for its turn and runs again. A body never waits for another transaction.</li>
- * <li>An attempt that wrote nothing, or threw, logs nothing. Its outcome counts if its reads were of one version; if not, the next attempt reads a
- * pinned version. Where none can be had, as from members in invoker mode, later attempts log their reads as conditions to validate them.</li>
+ * <li>An attempt with writes commits only while it holds its keys in the {@link KeyQueues}. If another transaction holds them, the attempt logs
+ * nothing, waits for the keys and runs again. The body itself never waits for another transaction.</li>
+ * <li>An attempt that is read-only or throws logs nothing. Its outcome stands if all its reads saw one version. Otherwise the next attempt reads a
+ * pinned version. If none can be pinned, as with members in invoker mode, later attempts validate their reads by logging them as conditions.</li>
  * </ul>
  */
 final class TransactionRunner {
@@ -32,7 +32,7 @@ final class TransactionRunner {
     private final EmbeddedKeyValueStore store;
     private final EmbeddedTable defaultTable;
     private final KeyQueues.Turn turn;
-    /** Of all attempts so far, so that a body whose keys vary ends up holding those it needs. */
+    /** The keys of all attempts so far, so that a body whose keys vary eventually holds all that it needs. */
     private final Map<KeyQueues.Key, KeyQueues.Use> wanted = new HashMap<>();
     private int conflicts;
     private int versionsLost;
@@ -85,14 +85,16 @@ final class TransactionRunner {
             "the transaction conflicted with other writes " + ATTEMPTS_MAX + " times and changed nothing; read fewer keys in it, or try again");
     }
 
-    /** @return null if versions cannot be pinned here: the attempt then tries the live state again. */
+    /** Pins a version. Returns null if that is not possible, in which case the attempt reads the live state again. */
     private PinnedReads pin() {
         final PinnedReads pinned = canPin ? defaultTable.tryPin() : null;
         canPin = pinned != null;
         return pinned;
     }
 
-    /** Whether one version holds everything that the attempt read. If not, and the next one cannot be pinned, this waits for its turn. */
+    /**
+     * Returns true if the attempt's reads are consistent with one version. If they are not and no version can be pinned, first queues for the keys.
+     */
     private boolean hasValidReads(final OptimisticTransaction attempt) {
         if (attempt.hasConsistentReads()) {
             return true;
@@ -108,7 +110,10 @@ final class TransactionRunner {
         return false;
     }
 
-    /** @return false also if the members cannot take these conditions: an attempt between two writes may still succeed. */
+    /**
+     * Validates the reads by logging them as conditions. Also returns false if the members reject the batch, since a later attempt may still see a
+     * single version.
+     */
     private boolean readsHoldInLog(final OptimisticTransaction attempt) {
         final WriteBatch conditions = attempt.hasContradictoryReads() ? null : attempt.toConditions();
         try {
@@ -152,7 +157,7 @@ final class TransactionRunner {
                 }
             } catch (final KeyValueException ex) {
                 if (ex.status() == ApplyStatus.MALFORMED) {
-                    // Members of earlier releases do not know every kind of condition.
+                    // Older releases reject the condition types that they do not support as malformed.
                     throw new KeyValueException(ReplyStatus.UNSUPPORTED);
                 }
                 if (!isInvalidBatch(ex.status()) || !mayStemFromMixedReads(attempt, ex)) {
@@ -168,8 +173,9 @@ final class TransactionRunner {
     }
 
     /**
-     * The first conflict is usually a read from before the transaction had its turn. From the second on it also queues for what it only read. It
-     * backs off only every other time: against a process that commits without pause, an attempt has its best chance right after a conflict.
+     * Handles a conflict. The first is usually caused by a read from before the transaction held its keys. From the second on, the transaction also
+     * queues for the keys that it only read. It backs off on every other conflict only: against a process that commits continuously, the best time to
+     * retry is right after a conflict.
      */
     private void onConflict(final OptimisticTransaction attempt) {
         if (++conflicts > 1) {
@@ -184,7 +190,7 @@ final class TransactionRunner {
         return status == ReplyStatus.CLOSED || status == ReplyStatus.UNKNOWN || status == ReplyStatus.UNAVAILABLE;
     }
 
-    /** Refusals that depend on what the body wrote, and after which certainly nothing has changed. */
+    /** Returns true for rejections that depend on what the body wrote, and guarantee that nothing changed. */
     private static boolean isInvalidBatch(final int status) {
         return status == ApplyStatus.KEY_EMPTY || status == ApplyStatus.KEY_TOO_LONG || status == ApplyStatus.VALUE_TOO_LONG ||
             status == ApplyStatus.UNKNOWN_TABLE || status == ReplyStatus.TOO_LARGE;

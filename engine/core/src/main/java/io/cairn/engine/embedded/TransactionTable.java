@@ -20,24 +20,24 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What one attempt of a transaction has read from and written to one table. */
+/** The read set and write set of one transaction attempt on one table. */
 final class TransactionTable implements Transaction {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final OptimisticTransaction transaction;
     private final EmbeddedTable table;
-    /** The first row seen of each key; null for one that was absent. */
+    /** The first row read for each key; null if the key was absent. */
     private final Map<byte[], Row> reads = new TreeMap<>(Arrays::compareUnsigned);
-    /** The keys whose expiry the body has used. For the others only the value must be unchanged. */
+    /** The keys whose expiry the body has used. For other keys, the commit checks only the value. */
     private final Set<byte[]> expiriesRead = new TreeSet<>(Arrays::compareUnsigned);
     private final List<ScannedRange> scans = new ArrayList<>();
     private final NavigableMap<byte[], Write> writes = new TreeMap<>(Arrays::compareUnsigned);
 
-    /** A null value is a delete. A put has a time to live, or an expiry that it keeps, or neither. */
+    /** A buffered write. A null value is a delete. A put has a time to live, a preserved expiry, or neither. */
     private record Write(byte[] value, Duration timeToLive, long expiryMs) {
     }
 
-    /** If the rows that were read are unchanged and their number is too, no key was added between them. */
+    /** A scanned range and its row count, for detecting phantoms: if the rows read and the count are unchanged, no key was inserted. */
     private record ScannedRange(KeyBounds asked, KeyBounds covered, int rowCount) {
     }
 
@@ -69,7 +69,7 @@ final class TransactionTable implements Transaction {
         return current.value() == null ? null : new Row(own.clone(), current.value().clone(), current.expiryMs());
     }
 
-    /** @return the transaction's own write of the key, or else the stored row in the same form. */
+    /** Returns the transaction's own write of the key if there is one, and otherwise the stored row as a {@code Write}. */
     private Write current(final byte[] key) {
         final Write write = writes.get(key);
         if (write != null) {
@@ -172,7 +172,7 @@ final class TransactionTable implements Transaction {
         return writes.size();
     }
 
-    /** Reads the keys again, but not the ranges. @return whether all are unchanged. */
+    /** Reads the keys again and returns true if all are unchanged. Scanned ranges are not checked. */
     boolean readsAreCurrent(final ReadSpan span) {
         if (reads.isEmpty()) {
             return true;
@@ -182,7 +182,7 @@ final class TransactionTable implements Transaction {
         try {
             rows = table.readRows(keys, span);
         } catch (final KeyValueException ex) {
-            // Members of earlier releases know no query for many keys.
+            // Older releases do not support the multi-key query.
             if (ex.status() == ApplyStatus.MALFORMED) {
                 return false;
             }

@@ -25,12 +25,12 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * The rows of a range in one version of the state, fetched a page at a time. The version is released at the last row, unless the iterator has been
- * used for seeking. If the iterator is dropped earlier without being closed, the version is released after a garbage collection, with a warning.
+ * Iterates over a range in one pinned version of the state, fetching a page at a time. The version is released at the last row, unless {@link #seek}
+ * has been called. If the iterator is abandoned without being closed, a cleaner releases the version and logs a warning.
  */
 final class VersionRows implements RowIterator {
     private static final Cleaner CLEANER = Cleaner.create();
-    /** A seek is often followed by few rows, so its first page is short and each later one four times as long. */
+    /** The size of the first page after a seek, which is often followed by few reads. Each later page is four times as large. */
     private static final int SEEK_ROWS = 8;
 
     private final long index;
@@ -39,7 +39,7 @@ final class VersionRows implements RowIterator {
     private final Function<KeyRange, KeyValueTable.Page> pages;
     private final Runnable release;
     private Iterator<Row> page;
-    /** What follows the page; null if nothing does. */
+    /** The part of the range after the current page; null on the last page. */
     private KeyRange rest;
     private long rowsLeft;
     private int pageRows = Integer.MAX_VALUE;
@@ -47,7 +47,7 @@ final class VersionRows implements RowIterator {
     private boolean isReleased;
     private boolean isClosed;
 
-    /** Must not refer to the iterator. */
+    /** The cleaner's action. It must not reference the iterator, which would then never be collected. */
     private static final class Release implements Runnable {
         private final Version version;
         private final String opener = Thread.currentThread().getName();
@@ -84,7 +84,7 @@ final class VersionRows implements RowIterator {
         }
     }
 
-    /** Over a range that is so short that it was read at once. Nothing is pinned. */
+    /** Creates an iterator over a small range that has already been read, so no version is pinned. */
     VersionRows(final long index, final List<Row> rows, final KeyRange range) {
         this.index = index;
         this.range = range;
@@ -114,7 +114,7 @@ final class VersionRows implements RowIterator {
         Reference.reachabilityFence(this);
     }
 
-    /** @return the length of the query. */
+    /** Encodes a scan query at offset 0 and returns its length. */
     static int encodeScan(final ExpandableArrayBuffer query, final int tableId, final KeyRange part) {
         final ScanRange scan = new ScanRange().reverse(part.isReversed()).rowsMax(part.limit());
         wrap(scan.prefix(), part.prefix());

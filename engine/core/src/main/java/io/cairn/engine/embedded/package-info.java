@@ -1,4 +1,2 @@
-/**
- * Clients inside the engine's process: what runs on the application's threads and talks to the agents through rings.
- */
+/** The implementations of stores and clients. They run on the application's threads and communicate with the engine through ring buffers. */
 package io.cairn.engine.embedded;
