@@ -16,11 +16,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Binds the counters of an engine to a registry, under the names of its Prometheus endpoint with dots for underscores and without {@code _total}.
- * Each latency histogram becomes a timer with a count and a total time. Any thread.
+ * Binds an engine's counters to a Micrometer registry. Meters use the Prometheus names, with dots instead of underscores and without {@code _total}.
+ * Each latency histogram becomes a timer with a count and a total time. Thread-safe.
  */
 public final class CairnMetrics implements MeterBinder {
-    /** One scrape reads every meter, and shares one copy of the counters. */
+    /** How long a copy of the counters is cached, so that all meters of one scrape share it. */
     private static final long STATUS_KEPT_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final double NS_PER_SECOND = 1e9;
 
@@ -29,12 +29,12 @@ public final class CairnMetrics implements MeterBinder {
     private NodeStatus status;
     private long readNs;
 
-    /** For the only engine of a registry. */
+    /** Creates a binder without tags, for a registry that has only one engine. */
     public CairnMetrics(final StorageEngine engine) {
         this(engine, Tags.empty());
     }
 
-    /** @param tags that tell this engine from others in the same registry. */
+    /** Creates a binder whose tags distinguish this engine from others in the registry. */
     public CairnMetrics(final StorageEngine engine, final Iterable<Tag> tags) {
         this.engine = engine;
         this.tags = Tags.of(tags);
@@ -48,12 +48,15 @@ public final class CairnMetrics implements MeterBinder {
         return status;
     }
 
-    /** A meter refers weakly to the object that it is built on, so that is the engine, which lives while it runs. */
+    /**
+     * Registers the meters. Micrometer holds only a weak reference to a meter's source, so the source is the engine, which is reachable while it
+     * runs.
+     */
     @Override
     public void bindTo(final MeterRegistry registry) {
         final NodeStatus first = status();
         for (int i = 0; i < first.counters().size(); i++) {
-            // The cluster's id has more bits than a gauge.
+            // Skip the cluster id, because a gauge's double cannot hold 64 bits exactly.
             if (first.counters().get(i).counter() != EngineCounter.CLUSTER_INFO) {
                 bindCounter(registry, first.counters().get(i), i);
             }

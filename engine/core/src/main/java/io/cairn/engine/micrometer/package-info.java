@@ -1,4 +1,2 @@
-/**
- * The counters of an engine in Micrometer. This package alone needs the optional dependency {@code micrometer-core}.
- */
+/** Exports an engine's counters to Micrometer. Only this package needs the optional dependency {@code micrometer-core}. */
 package io.cairn.engine.micrometer;

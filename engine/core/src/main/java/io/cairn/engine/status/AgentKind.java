@@ -2,28 +2,22 @@ package io.cairn.engine.status;
 
 import java.util.Locale;
 
-/**
- * The agents of a node, as a key of counters that exist once per agent.
- */
+/** The agents of a node. Identifies the instance of a counter that exists once per agent. */
 public enum AgentKind {
-    /** The single writer: ingress, log, commit. */
+    /** Reads requests, appends them to the log and advances the commit index. */
     SEQUENCER,
-    /** Forces the log. */
+    /** Fsyncs the log. */
     SYNCER,
-    /** Applies and replies. */
+    /** Applies committed entries and sends replies. */
     APPLIER,
     /** Writes snapshots. */
     SNAPSHOTTER,
-    /** Prepares and recycles segments of the log. */
+    /** Preallocates and recycles log segments. */
     ALLOCATOR;
 
     private final String label = name().toLowerCase(Locale.ROOT);
 
-    /**
-     * The word in labels.
-     *
-     * @return lower case.
-     */
+    /** Returns the lower-case name used in labels. */
     public String label() {
         return label;
     }

@@ -8,22 +8,18 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The value of one counter at one moment.
+ * The value of one counter at one point in time.
  *
- * @param counter which.
- * @param agent   whose, null where the counter exists once.
- * @param nodeId  of which node.
- * @param value   in the unit of the counter.
+ * @param counter the counter that was read.
+ * @param agent the agent of a per-agent counter; otherwise null.
+ * @param nodeId the id of the node.
+ * @param value the value, in the counter's unit.
  */
 public record CounterSample(EngineCounter counter, AgentKind agent, int nodeId, long value) {
     private static final Comparator<CounterSample> ORDER =
         Comparator.comparing(CounterSample::counter).thenComparing(CounterSample::agent, Comparator.nullsFirst(Comparator.naturalOrder()));
 
-    /**
-     * Name for a person.
-     *
-     * @return the counter's label, with the agent where there is one.
-     */
+    /** Returns the counter's label, followed by the agent's for a per-agent counter. */
     public String label() {
         return agent == null ? counter.label() : counter.label() + "." + agent.label();
     }
@@ -31,7 +27,7 @@ public record CounterSample(EngineCounter counter, AgentKind agent, int nodeId, 
     static List<CounterSample> all(final CountersReader reader) {
         final List<CounterSample> samples = new ArrayList<>();
         final UnsafeBuffer key = new UnsafeBuffer(0, 0);
-        // The labels in the file are for other readers, and as long as the file says: what is shown here is known by the type.
+        // Identify counters by type id. The labels in the file are for other tools, and their stored lengths cannot be trusted.
         for (int counterId = 0; counterId <= reader.maxCounterId(); counterId++) {
             final int state = reader.getCounterState(counterId);
             if (state == CountersReader.RECORD_UNUSED) {

@@ -12,24 +12,26 @@ import java.nio.ByteOrder;
 import java.util.function.Consumer;
 
 /**
- * Layout of the counters file, in the machine's byte order (both sides run on one machine).
+ * The layout of the counters file. It uses native byte order, because the writer and readers run on the same machine.
+ *
  * <pre>
  *   offset  length
  *        0       8  magic, written last
  *        8       4  version
- *       12       4  counters, at most
- *       16       4  capacity of the error log, bytes
+ *       12       4  maximum number of counters
+ *       16       4  capacity of the error log, in bytes
  *       20       4  node id
  *       24       8  process id
- *       32       8  start of the process, ms since the epoch
- *       40       8  start of the node, ms since the epoch
- *       48       8  start of the process, in the kernel's ticks since the boot; 0 where it is not known, as in files of earlier versions
+ *       32       8  process start time, ms since the epoch
+ *       40       8  node start time, ms since the epoch
+ *       48       8  process start time, kernel ticks since boot; 0 if unknown, as in files of older releases
  *      256          latency histograms, see {@link HistogramRegion}
- *     4096          metadata of the counters, as in Agrona's CountersReader (512 bytes each)
- *      ...          values of the counters (128 bytes each)
+ *     4096          counter metadata, as in Agrona's CountersReader (512 bytes each)
+ *      ...          counter values (128 bytes each)
  *      ...          distinct error log, as in Agrona's DistinctErrorLog
  * </pre>
- * The key of a counter is {@code i32 node id | i32 agent}, the agent being the ordinal of an {@link AgentKind} or -1.
+ *
+ * <p>A counter's key is {@code i32 node id | i32 agent}. The agent is the ordinal of an {@link AgentKind}, or -1 for none.
  */
 final class CountersDescriptor {
     static final long MAGIC = 0x31_53_52_54_43_4e_52_43L;

@@ -17,9 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reads the counters file of another process, alive or dead. Any thread; after {@link #close()} every question is refused.
- */
+/** Reads the counters file of another process, which may have exited. Thread-safe. Reads after {@link #close()} throw {@link StatusException}. */
 public final class CountersView implements AutoCloseable {
     private final Path file;
     private final MappedByteBuffer mapping;
@@ -40,20 +38,18 @@ public final class CountersView implements AutoCloseable {
     /**
      * One distinct error.
      *
-     * @param count   observations.
-     * @param firstMs time of the first one, ms since the epoch.
-     * @param lastMs  time of the last one, ms since the epoch.
-     * @param trace   class, message and stack trace.
+     * @param count the number of times it was observed.
+     * @param firstMs the time of the first observation, in milliseconds since the epoch.
+     * @param lastMs the time of the last observation, in milliseconds since the epoch.
+     * @param trace the exception's class, message and stack trace.
      */
     public record ErrorSample(int count, long firstMs, long lastMs, String trace) {
     }
 
     /**
-     * Map a counters file for reading.
+     * Maps a counters file for reading.
      *
-     * @param file to read.
-     * @return the view.
-     * @throws StatusException if it is missing or is no counters file of this version.
+     * @throws StatusException if the file is missing, or is not a counters file of a supported version.
      */
     public static CountersView open(final Path file) {
         if (!Files.isRegularFile(file)) {
@@ -90,66 +86,42 @@ public final class CountersView implements AutoCloseable {
         return plausible ? null : "is a damaged counters file: its length and its header disagree";
     }
 
-    /**
-     * The file.
-     *
-     * @return its path.
-     */
+    /** Returns the path of the counters file. */
     public Path file() {
         return file;
     }
 
-    /**
-     * Id of the node.
-     *
-     * @return the id.
-     */
+    /** Returns the id of the node. */
     public synchronized int nodeId() {
         checkOpen();
         return CountersDescriptor.nodeId(buffer);
     }
 
-    /**
-     * The process that wrote the file.
-     *
-     * @return its identity.
-     */
+    /** Returns the identity of the process that wrote the file. */
     public synchronized ProcessIdentity process() {
         checkOpen();
         return CountersDescriptor.process(buffer);
     }
 
-    /**
-     * When the node started.
-     *
-     * @return ms since the epoch.
-     */
+    /** Returns the node's start time, in milliseconds since the epoch. */
     public synchronized long nodeStartMs() {
         checkOpen();
         return CountersDescriptor.nodeStartMs(buffer);
     }
 
-    /**
-     * The counters as they are now.
-     *
-     * @return one sample for each that this version knows, in the order of {@link EngineCounter}.
-     */
+    /** Returns the current value of each counter that this release knows, in the order of {@link EngineCounter}. */
     public synchronized List<CounterSample> samples() {
         checkOpen();
         return CounterSample.all(reader);
     }
 
-    /**
-     * The latency histograms as they are now.
-     *
-     * @return in the order of {@link EngineHistogram}; none if the node is of a version without them.
-     */
+    /** Returns the current latency histograms, in the order of {@link EngineHistogram}; empty if the node's release has none. */
     public synchronized List<HistogramSample> histograms() {
         checkOpen();
         return HistogramSample.all(reader);
     }
 
-    /** Every length in the log of errors is checked before any of them is believed. */
+    /** Validates all record lengths in the error log, so that a damaged file cannot cause an out-of-bounds read. */
     private boolean isErrorLogSound() {
         int offset = 0;
         while (offset + Integer.BYTES <= errorLog.capacity()) {
@@ -166,10 +138,9 @@ public final class CountersView implements AutoCloseable {
     }
 
     /**
-     * The distinct errors.
+     * Returns the distinct errors, in order of first observation.
      *
-     * @return in order of first observation.
-     * @throws StatusException when the file is damaged.
+     * @throws StatusException if the file is damaged.
      */
     public synchronized List<ErrorSample> errors() {
         checkOpen();

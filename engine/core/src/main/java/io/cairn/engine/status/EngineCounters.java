@@ -21,12 +21,12 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * The counters and the distinct error log of a running node, in a mapped file ({@link CountersDescriptor}) that {@link CountersView} reads from
- * another process, or in plain memory. All counters exist from the start.
- * <p>
- * Threads: made and closed by the thread that launches the node. A counter belongs to the agent that writes it (plain or release stores); those that
- * say so in {@link EngineCounter} are written by several threads. Recording an error allocates: not for the data path. Nobody may touch a counter
- * after {@link #close()}: the memory is gone and an access kills the process, so it is closed after the agents have stopped.
+ * The counters and distinct error log of a running node. They live either in memory or in a mapped file ({@link CountersDescriptor}) that another
+ * process can read with {@link CountersView}. All counters are allocated at creation.
+ *
+ * <p>The thread that launches the node creates and closes this object. Each counter has one writing agent, which uses plain or release stores, unless
+ * {@link EngineCounter} says otherwise. Recording an error allocates, so it is not for the data path. Close this object only after the agents have
+ * stopped: {@link #close()} unmaps the memory, and a later access crashes the process.
  */
 public final class EngineCounters implements AutoCloseable {
     private final UnsafeBuffer buffer;
@@ -59,14 +59,12 @@ public final class EngineCounters implements AutoCloseable {
     }
 
     /**
-     * Make the counters in a file. One that an earlier run left is replaced; the caller holds the lock of the data directory.
+     * Creates zeroed counters in a mapped file, replacing any file from an earlier run. The caller must hold the data directory's lock.
      *
-     * @param file           to make, with its directory.
-     * @param errorLogLength capacity of the error log, bytes.
-     * @param nodeId         of the node, in the key of every counter.
-     * @param clock          for times of errors, ms.
-     * @return the counters, all zero.
-     * @throws StatusException if the file cannot be made.
+     * @param file the file to create, along with any missing parent directories.
+     * @param errorLogLength the capacity of the error log, in bytes.
+     * @param clock supplies the timestamps of errors.
+     * @throws StatusException if the file cannot be created.
      */
     public static EngineCounters create(final Path file, final int errorLogLength, final int nodeId, final EpochClock clock) {
         final MappedByteBuffer mapping;
@@ -84,8 +82,8 @@ public final class EngineCounters implements AutoCloseable {
     }
 
     /**
-     * Written, not only extended, and not through the mapping: a full disk is an error here instead of a signal that ends the process at this or some
-     * later store. What was written of it until then goes again.
+     * Fills the file with zeros before mapping it. A full disk then causes an exception here, instead of a fatal SIGBUS on a later store. Deletes the
+     * partial file on failure.
      */
     private static MappedByteBuffer newMapping(final Path file, final int length) throws IOException {
         boolean isWritten = false;
@@ -104,24 +102,17 @@ public final class EngineCounters implements AutoCloseable {
     }
 
     /**
-     * Make the counters in memory, seen by this process only.
+     * Creates zeroed counters in memory, visible only to this process.
      *
-     * @param errorLogLength capacity of the error log, bytes.
-     * @param nodeId         of the node.
-     * @param clock          for times of errors, ms.
-     * @return the counters, all zero.
+     * @param errorLogLength the capacity of the error log, in bytes.
+     * @param clock supplies the timestamps of errors.
      */
     public static EngineCounters inMemory(final int errorLogLength, final int nodeId, final EpochClock clock) {
         final ByteBuffer memory = ByteBuffer.allocateDirect(CountersDescriptor.fileLength(errorLogLength));
         return new EngineCounters(new UnsafeBuffer(memory), errorLogLength, nodeId, clock);
     }
 
-    /**
-     * A counter that exists once. Look it up at start, not on the data path.
-     *
-     * @param counter which.
-     * @return the counter.
-     */
+    /** Returns a counter that is not per-agent. Look it up at startup, not on the data path. */
     public AtomicCounter counter(final EngineCounter counter) {
         final AtomicCounter found = counters.get(counter);
         if (found == null) {
@@ -130,56 +121,33 @@ public final class EngineCounters implements AutoCloseable {
         return found;
     }
 
-    /**
-     * The longest duty cycle of an agent, ns: {@code proposeMaxRelease} by that agent.
-     *
-     * @param agent whose.
-     * @return the counter.
-     */
+    /** Returns the counter of an agent's longest duty cycle, in nanoseconds. The agent updates it with {@code proposeMaxRelease}. */
     public AtomicCounter dutyCycleMax(final AgentKind agent) {
         return dutyCycles.get(agent);
     }
 
-    /**
-     * Record an error and count it. When the log of distinct errors is full, a new kind is only counted. Any thread; allocates.
-     *
-     * @param error observed.
-     */
+    /** Counts an error and records it in the distinct error log, unless the error is new and the log is full. Thread-safe; allocates. */
     public void onError(final Throwable error) {
         counter(EngineCounter.ERRORS).increment();
         errorLog.record(error);
     }
 
-    /**
-     * The log of distinct errors.
-     *
-     * @return the log.
-     */
+    /** Returns the distinct error log. */
     public DistinctErrorLog errorLog() {
         return errorLog;
     }
 
-    /**
-     * A reader over the same memory, for an endpoint in this process.
-     *
-     * @return the reader.
-     */
+    /** Returns a reader of these counters, for an endpoint in this process. */
     public CountersReader reader() {
         return countersManager;
     }
 
-    /**
-     * Reads all counters. Not after {@link #close}.
-     *
-     * @return a copy.
-     */
+    /** Returns a copy of all counters. Must not be called after {@link #close}. */
     public NodeStatus status() {
         return new NodeStatus(CounterSample.all(reader()), HistogramSample.all(reader()));
     }
 
-    /**
-     * Unmap. The file stays, so that the last values and the errors of a node that stopped can be read. May be called twice.
-     */
+    /** Unmaps the counters. The file remains, so that a stopped node's last values and errors can be read. Idempotent. */
     @Override
     public void close() {
         if (!isClosed) {

@@ -7,7 +7,7 @@ import org.agrona.concurrent.status.CountersReader;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One latency histogram at one moment, counted since the node started. Immutable. */
+/** An immutable copy of a latency histogram, cumulative since the node started. */
 public final class HistogramSample {
     private final EngineHistogram histogram;
     private final long[] counts;
@@ -34,20 +34,12 @@ public final class HistogramSample {
         return samples;
     }
 
-    /**
-     * What was timed.
-     *
-     * @return the histogram.
-     */
+    /** Returns the histogram that this is a sample of. */
     public EngineHistogram histogram() {
         return histogram;
     }
 
-    /**
-     * How many operations it covers.
-     *
-     * @return the count.
-     */
+    /** Returns the number of operations recorded. */
     public long count() {
         long count = 0;
         for (final long inBucket : counts) {
@@ -56,21 +48,17 @@ public final class HistogramSample {
         return count;
     }
 
-    /**
-     * The time that they took together.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns the total duration of the recorded operations, in nanoseconds. */
     public double sumNs() {
         return sumNs;
     }
 
     /**
-     * A percentile, rounded up to the bound of its bucket: by at most a third, and to at least a microsecond.
+     * Returns a percentile, rounded up to its bucket's upper bound. Rounding adds at most a third, and the smallest result is one microsecond.
      *
-     * @param percent from 0 to 100.
-     * @return nanoseconds; infinite beyond 10 seconds, and NaN if nothing was counted.
-     * @throws IllegalArgumentException if the percentage is out of range.
+     * @param percent the percentile, from 0 to 100.
+     * @return the latency in nanoseconds; infinity if it exceeds 10 seconds, and NaN if the histogram is empty.
+     * @throws IllegalArgumentException if the percentile is out of range.
      */
     public double percentileNs(final double percent) {
         if (!(percent >= 0 && percent <= 100)) {
@@ -80,7 +68,7 @@ public final class HistogramSample {
         if (count <= 0) {
             return Double.NaN;
         }
-        // Less an ulp or two, because 99.9 % of 1,000 must not come out above 999.
+        // Subtract a few ulps, so that floating-point error cannot push 99.9 % of 1,000 above 999.
         final double rank = Math.max(1, percent * count / 100 * (1 - 1e-15));
         long seen = 0;
         for (int bucket = 0; bucket < counts.length - 1; bucket++) {
@@ -93,11 +81,10 @@ public final class HistogramSample {
     }
 
     /**
-     * What was counted between an earlier sample and this one.
+     * Returns the operations recorded between an earlier sample and this one.
      *
-     * @param earlier of the same histogram, and of the same run of the node.
-     * @return the difference.
-     * @throws IllegalArgumentException if it is of another histogram.
+     * @param earlier a sample of the same histogram, from the same run of the node.
+     * @throws IllegalArgumentException if the sample is of another histogram.
      */
     public HistogramSample since(final HistogramSample earlier) {
         if (earlier.histogram != histogram) {

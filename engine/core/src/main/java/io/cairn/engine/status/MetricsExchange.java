@@ -15,9 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One request for the counters and its answer over a connection that never blocks: the head of the request is read, the answer written, and what the
- * other side still sends is read and dropped until it ends, since a connection that is closed with bytes unread takes the answer with it. Owner: the
- * endpoint's thread.
+ * One HTTP request and its response on a non-blocking connection. After writing the response, it discards input until the client closes, because
+ * closing a socket with unread data resets the connection and can lose the response. Used only by the endpoint's thread.
  */
 final class MetricsExchange {
     private static final int REQUEST_LENGTH_MAX = 16 << 10;
@@ -45,7 +44,7 @@ final class MetricsExchange {
         }
     }
 
-    /** Go on as far as the connection allows. */
+    /** Reads and writes as much as possible without blocking. */
     void pursue(final CountersReader reader) {
         try {
             if (isOver || !key.isValid()) {
@@ -62,7 +61,7 @@ final class MetricsExchange {
                 }
             }
         } catch (final IOException ex) {
-            // Who asked is gone.
+            // The client has disconnected.
             close();
         }
     }
@@ -121,7 +120,7 @@ final class MetricsExchange {
         return (withBody ? response.put(body) : response).flip();
     }
 
-    /** @return true when it has ended, or has taken its time. */
+    /** Returns true if the exchange has ended. Closes it first if its deadline has passed. */
     boolean isOver(final long nowNs) {
         if (!isOver && nowNs - deadlineNs >= 0) {
             close();

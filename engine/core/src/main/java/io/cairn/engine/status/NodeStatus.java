@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The counters of an engine at one moment, and what they say about its health. They are at most a tenth of a second old. Immutable.
+ * An immutable copy of an engine's counters, with the health and readiness derived from them. The values were at most 100 ms old when copied.
  *
- * @param counters   in the order of {@link EngineCounter}.
- * @param histograms in the order of {@link EngineHistogram}.
+ * @param counters the counters, in the order of {@link EngineCounter}.
+ * @param histograms the histograms, in the order of {@link EngineHistogram}.
  */
 public record NodeStatus(List<CounterSample> counters, List<HistogramSample> histograms) {
     /** Copies the lists. */
@@ -16,17 +16,17 @@ public record NodeStatus(List<CounterSample> counters, List<HistogramSample> his
         histograms = List.copyOf(histograms);
     }
 
-    /** @return false after a fatal error, when only a restart helps. This is what {@code /health} answers. */
+    /** Returns false after a fatal error, which requires a restart. {@code /health} reports the same. */
     public boolean isHealthy() {
         return Readiness.notHealthy(counters) == null;
     }
 
-    /** @return true if the engine serves requests and, as a member, has a leader and keeps up. This is what {@code /ready} answers. */
+    /** Returns true if the engine is serving and, in a cluster, has a leader and is keeping up. {@code /ready} reports the same. */
     public boolean isReady() {
         return Readiness.notReady(counters) == null;
     }
 
-    /** @return why it is not ready, as a sentence; empty if it is. */
+    /** Returns why the engine is not ready, or an empty string if it is ready. */
     public String reason() {
         return Objects.toString(Readiness.notReady(counters), "");
     }

@@ -8,33 +8,24 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A process that a later one cannot be taken for: ids are reused, start times of one id are not.
+ * Identifies a process by its id and start time, because ids alone are reused.
  *
- * @param pid        process id.
- * @param startMs    when it started, ms since the epoch, 0 if the system does not tell. It moves with the wall clock: whoever asks computes it from
- *                   what the system takes for the time of its boot.
- * @param startTicks the same as the kernel counts it, from the boot on, which no clock moves; 0 where it is not known, as in earlier versions' files.
+ * @param pid the process id.
+ * @param startMs the start time in milliseconds since the epoch; 0 if unknown. It is derived from the boot time, so it shifts if the wall clock is
+ *     set.
+ * @param startTicks the start time in kernel ticks since boot, which clock changes do not affect; 0 if unknown, as in files of older releases.
  */
 public record ProcessIdentity(long pid, long startMs, long startTicks) {
     private static final int STATE_FIELD = 3;
     private static final int START_FIELD = 22;
     private static final ProcessIdentity CURRENT = of(ProcessHandle.current());
 
-    /**
-     * As earlier versions wrote it down.
-     *
-     * @param pid     process id.
-     * @param startMs when it started, ms since the epoch, 0 if the system does not tell.
-     */
+    /** Creates an identity without kernel ticks, as older releases recorded it. */
     public ProcessIdentity(final long pid, final long startMs) {
         this(pid, startMs, 0);
     }
 
-    /**
-     * The process that runs this code.
-     *
-     * @return its identity.
-     */
+    /** Returns the identity of the current process. */
     public static ProcessIdentity current() {
         return CURRENT;
     }
@@ -43,7 +34,9 @@ public record ProcessIdentity(long pid, long startMs, long startTicks) {
         return new ProcessIdentity(handle.pid(), handle.info().startInstant().map(Instant::toEpochMilli).orElse(0L), startTicks(handle.pid()));
     }
 
-    /** Its name, in brackets, may hold anything. */
+    /**
+     * Reads the start time from {@code /proc}, or returns 0. Parses from the last parenthesis, because the process name may contain any character.
+     */
     private static long startTicks(final long pid) {
         try {
             final String line = new String(Files.readAllBytes(Path.of("/proc/" + pid + "/stat")), StandardCharsets.ISO_8859_1);
@@ -54,11 +47,7 @@ public record ProcessIdentity(long pid, long startMs, long startTicks) {
         }
     }
 
-    /**
-     * Whether the process still runs, as far as this one can see.
-     *
-     * @return true if a process of that id and that start time runs.
-     */
+    /** Returns true if a process with this id and start time is running and visible to the current process. */
     public boolean isAlive() {
         final Optional<ProcessHandle> handle = ProcessHandle.of(pid).filter(ProcessHandle::isAlive);
         if (handle.isEmpty()) {

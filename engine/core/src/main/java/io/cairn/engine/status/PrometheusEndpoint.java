@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Serves the counters at {@code /metrics} in the text format of Prometheus. It has one thread of its own, which waits for no reader and for which no
- * agent waits: whoever sends half a request, or does not read the answer, is dropped after ten seconds, or sooner when {@value #CONNECTIONS_MAX}
- * others have come after it. Close it before the counters it reads.
+ * Serves the counters at {@code /metrics} in the Prometheus text format. It uses non-blocking I/O on its own thread, so a slow client delays neither
+ * other clients nor the agents. A connection is dropped after ten seconds, or once {@value #CONNECTIONS_MAX} newer ones are open. Close the endpoint
+ * before the counters that it reads.
  */
 public final class PrometheusEndpoint implements AutoCloseable {
     static final int CONNECTIONS_MAX = 32;
@@ -36,7 +36,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
     private final long exchangeMaxNs;
     private final int port;
     private final Thread thread;
-    /** In the order in which they came. */
+    /** The open connections, oldest first. */
     private final Deque<MetricsExchange> exchanges = new ArrayDeque<>();
     private volatile boolean running = true;
 
@@ -52,13 +52,11 @@ public final class PrometheusEndpoint implements AutoCloseable {
     }
 
     /**
-     * Listen.
+     * Starts an endpoint that serves the given counters.
      *
-     * @param reader of the counters to serve.
-     * @param bind   address to listen on.
-     * @param port   to listen on; 0 takes a free one.
-     * @return the endpoint, already serving.
-     * @throws StatusException if it cannot listen there.
+     * @param bind the address to listen on.
+     * @param port the port to listen on; 0 selects a free one.
+     * @throws StatusException if the address cannot be bound.
      */
     public static PrometheusEndpoint launch(final CountersReader reader, final String bind, final int port) {
         return launch(reader, bind, port, EXCHANGE_MAX_NS);
@@ -87,11 +85,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
         }
     }
 
-    /**
-     * The port it listens on.
-     *
-     * @return the port.
-     */
+    /** Returns the port that the endpoint listens on. */
     public int port() {
         return port;
     }
@@ -102,7 +96,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
                 try {
                     serveSelected();
                 } catch (final OutOfMemoryError ex) {
-                    // The keys stay selected, and are served in the next round.
+                    // The keys stay selected, so the next iteration serves them.
                     LockSupport.parkNanos(REFUSED_NS);
                 }
             }
@@ -128,7 +122,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
         exchanges.removeIf(exchange -> exchange.isOver(nowNs));
     }
 
-    /** Where the process has no file descriptor left it is tried again a little later, and not at once for ever. */
+    /** Accepts a connection. Pauses after a failure, such as running out of file descriptors, to avoid a busy loop. */
     private void accept(final long nowNs) {
         try {
             final SocketChannel channel = server.accept();
@@ -144,9 +138,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
         }
     }
 
-    /**
-     * Stop listening, and wait until no answer is being written: after that the counters may be unmapped.
-     */
+    /** Stops listening and waits for the endpoint's thread to exit. The counters may then be unmapped. */
     @Override
     public void close() {
         running = false;

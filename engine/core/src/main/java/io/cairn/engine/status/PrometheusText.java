@@ -18,11 +18,9 @@ final class PrometheusText {
     }
 
     /**
-     * Render samples.
+     * Returns the exposition text, which ends with a line feed.
      *
-     * @param samples    sorted by counter, so that the samples of a metric stand together as the format demands.
-     * @param histograms of the same node.
-     * @return the text, ending with a line feed.
+     * @param samples the counters, sorted so that the samples of each metric are adjacent, as the format requires.
      */
     static String of(final List<CounterSample> samples, final List<HistogramSample> histograms) {
         final StringBuilder text = new StringBuilder(8192);

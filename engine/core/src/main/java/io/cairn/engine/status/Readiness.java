@@ -4,29 +4,22 @@ import io.cairn.engine.raft.MemberCondition;
 
 import java.util.List;
 
-/**
- * What an orchestrator asks of a node, answered from its counters.
- */
+/** Derives the results of liveness and readiness probes from a node's counters. */
 final class Readiness {
     private static final long NOBODY = -1;
 
     private Readiness() {
     }
 
-    /**
-     * Is it worth while to let the process go on?
-     *
-     * @return null where it is, else why not.
-     */
+    /** Returns why the process must be restarted, or null if it is healthy. */
     static String notHealthy(final List<CounterSample> samples) {
         return value(samples, EngineCounter.NODE_STATE) == EngineCounter.STATE_FAILED ?
             "the node stopped on a fatal error: see its error log (cairn stat), and restart it" : null;
     }
 
     /**
-     * Can it serve requests, and can the cluster count on it while another member is restarted?
-     *
-     * @return null where it does, else why not.
+     * Returns why the node is not ready, or null if it is. A ready node serves requests, and the cluster can rely on it while another member
+     * restarts.
      */
     static String notReady(final List<CounterSample> samples) {
         final String notHealthy = notHealthy(samples);

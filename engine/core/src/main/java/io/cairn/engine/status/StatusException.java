@@ -1,18 +1,12 @@
 package io.cairn.engine.status;
 
-/**
- * The counters file cannot be made or read, or the endpoint cannot listen. The message is one line that says what and what to do.
- */
+/** Thrown if the counters file cannot be created or read, or the endpoint cannot listen. The message is one line with the problem and its remedy. */
 public final class StatusException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final boolean noSpace;
 
-    /**
-     * With a message for a person.
-     *
-     * @param message one line.
-     */
+    /** Creates an exception with a one-line message. */
     public StatusException(final String message) {
         this(message, false);
     }
@@ -22,7 +16,7 @@ public final class StatusException extends RuntimeException {
         this.noSpace = noSpace;
     }
 
-    /** @return true where nothing is in the way but a full disk. */
+    /** Returns true if the cause is a full disk. */
     public boolean isNoSpace() {
         return noSpace;
     }

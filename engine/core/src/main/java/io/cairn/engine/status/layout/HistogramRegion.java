@@ -6,19 +6,21 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.CountersReader;
 
 /**
- * The histograms in the header of the counters file. Earlier versions leave these bytes zero and do not read them. They refuse a file of any other
- * length, which is why the buckets are not counters.
+ * The latency histograms in the header of the counters file. Older releases leave these bytes zero and ignore them. The buckets are not stored as
+ * counters, because those releases reject a file of any other length.
+ *
  * <pre>
  *   offset  length
- *      256       8  magic; other buckets would need another one
+ *      256       8  magic; must change if the buckets change
  *      264       8  number of histograms, at most 6
  *      272     584  histogram 0: the sum in ns as a double, then the count of each of the 72 buckets of {@link LatencyHistogram}
  *      856     584  histogram 1, and so on
  * </pre>
- * Writer: the monitor. Values are written and read one by one.
+ *
+ * <p>Only the monitor writes this region. Each value is read and written atomically, but a whole histogram is not.
  */
 public final class HistogramRegion {
-    /** Of the header of the counters file, which the counters' metadata follows. */
+    /** The length of the counters file's header, which is followed by the counter metadata. */
     public static final int HEADER_LENGTH = 4096;
 
     private static final long MAGIC = 0x31_54_53_49_48_4e_52_43L;
@@ -34,7 +36,7 @@ public final class HistogramRegion {
         this.header = header;
     }
 
-    /** Before the file is published. */
+    /** Initialises the region. Call before the file is published. */
     public static void format(final AtomicBuffer file, final int histograms) {
         if (histograms > HISTOGRAMS_MAX) {
             throw new IllegalArgumentException(histograms + " histograms do not fit the header of the counters file");
@@ -43,14 +45,14 @@ public final class HistogramRegion {
         file.putLong(COUNT_OFFSET, histograms);
     }
 
-    /** @return the region before the reader's counters, valid as long as they are; it has no histograms if they are not those of a node. */
+    /** Returns the region that precedes the reader's counters, valid while they are mapped. It has no histograms unless the counters are a node's. */
     public static HistogramRegion of(final CountersReader reader) {
         final AtomicBuffer metaData = reader.metaDataBuffer();
         final boolean hasHeader = metaData.byteBuffer() != null && metaData.wrapAdjustment() == HEADER_LENGTH;
         return new HistogramRegion(hasHeader ? new UnsafeBuffer(metaData.byteBuffer(), 0, HEADER_LENGTH) : new UnsafeBuffer(new byte[FIRST_OFFSET]));
     }
 
-    /** @return false also in a file of an earlier version. */
+    /** Returns true if the file has this histogram. Files of older releases have none. */
     public boolean has(final int id) {
         return header.getLong(MAGIC_OFFSET) == MAGIC && id < Math.min(HISTOGRAMS_MAX, header.getLong(COUNT_OFFSET));
     }
