@@ -8,7 +8,7 @@ import org.agrona.SystemUtil;
 import java.util.List;
 import java.util.Map;
 
-/** Raises the default sizes of segments, rings and term buffers until they hold the longest record. A size that the user set is not changed. */
+/** Raises the default sizes of segments, rings and term buffers to fit the largest record. Sizes that the user set are left unchanged. */
 final class BufferDefaults {
     private BufferDefaults() {
     }

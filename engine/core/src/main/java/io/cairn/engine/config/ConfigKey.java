@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/**
- * One configuration key: its name, type, default, bounds, what it does and what it costs. Immutable; a method that refines a key returns a new one.
- */
+/** A configuration key, with its name, type, default, bounds and documentation. Immutable. */
 public final class ConfigKey {
     private final String name;
     private final ValueType type;
@@ -68,12 +66,7 @@ public final class ConfigKey {
         return new ConfigKey(name, ValueType.CHOICE, word(defaultValue), Bounds.NONE, words, "", "");
     }
 
-    /**
-     * The way a constant is written in a configuration: lower case, with hyphens.
-     *
-     * @param constant of an enumeration.
-     * @return its word.
-     */
+    /** Returns an enum constant as it is written in a configuration: in lower case, with hyphens. */
     static String word(final Enum<?> constant) {
         return word(constant.name());
     }
@@ -105,56 +98,32 @@ public final class ConfigKey {
         return new ConfigKey(name, type, defaultValue, bounds, choices, doc, sentence);
     }
 
-    /**
-     * Name, as in a profile; a system property has the prefix {@code cairn.} before it.
-     *
-     * @return the name.
-     */
+    /** Returns the key's name. The corresponding system property has the prefix {@code cairn.}. */
     public String name() {
         return name;
     }
 
-    /**
-     * Type of the value.
-     *
-     * @return the type.
-     */
+    /** Returns the type of the key's value. */
     public ValueType type() {
         return type;
     }
 
-    /**
-     * The value where no profile, file, property or code gives one.
-     *
-     * @return the default, as it would be written.
-     */
+    /** Returns the value that applies if no profile, file, system property or code sets one, in the syntax of the configuration file. */
     public String defaultValue() {
         return defaultValue;
     }
 
-    /**
-     * What the key does.
-     *
-     * @return a sentence or two.
-     */
+    /** Returns a short description of what the key does. */
     public String doc() {
         return doc;
     }
 
-    /**
-     * What a larger or smaller value costs.
-     *
-     * @return a sentence.
-     */
+    /** Returns a description of the trade-off of raising or lowering the value. */
     public String cost() {
         return cost;
     }
 
-    /**
-     * The values that are right, for a person.
-     *
-     * @return for example {@code 64k to 1g, a power of two}.
-     */
+    /** Describes the allowed values, for example {@code 64k to 1g, a power of two}. */
     public String allowed() {
         if (type == ValueType.CHOICE || type == ValueType.BOOLEAN) {
             return String.join("|", choices);
@@ -167,18 +136,13 @@ public final class ConfigKey {
         return range + (bounds.powerOfTwo() ? ", a power of two" : "") + (bounds.zeroIsOff() ? ", 0 = off" : "");
     }
 
-    /** A choice may be written in any case, and with the underscores of its Java constant. Other values are returned unchanged. */
+    /** Normalises a choice, which may be written in any case and with underscores. Other values are returned unchanged. */
     String normalized(final String value) {
         final String word = word(value);
         return choices.contains(word) ? word : value;
     }
 
-    /**
-     * Check a value against type and bounds.
-     *
-     * @param value as written.
-     * @return null if it is right, otherwise what would be right, for a message.
-     */
+    /** Checks a value against the type and bounds. Returns the text for an error message, or null if the value is valid. */
     String problem(final String value) {
         return switch (type) {
             case TEXT -> null;

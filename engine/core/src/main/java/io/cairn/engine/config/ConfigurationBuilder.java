@@ -13,14 +13,12 @@ import java.util.Properties;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * Collects the layers of a configuration and judges the outcome, once, in {@link #conclude()}. One thread.
- */
+/** Collects the layers of a configuration, which {@link #conclude()} merges and validates. Not thread-safe. */
 public final class ConfigurationBuilder {
-    /** Prefix of system properties. */
+    /** The prefix of Cairn's system properties. */
     public static final String PREFIX = "cairn.";
 
-    /** Keys of a file that say what a member is started with ({@code cairn node}), and not how an engine is configured. */
+    /** The prefix of file keys that hold options of {@code cairn node}. The engine's configuration ignores them. */
     public static final String NODE_PREFIX = "node.";
 
     private static final String PROFILE = "profile";
@@ -37,87 +35,56 @@ public final class ConfigurationBuilder {
     }
 
     /**
-     * Choose the profile. It wins over the system property {@code cairn.profile} and over the file's {@code profile}.
+     * Selects a built-in profile. Takes precedence over the system property {@code cairn.profile} and the file's {@code profile} key.
      *
-     * @param name of a shipped profile, null to leave the choice to them.
-     * @return this.
+     * @param name the profile's name; null to let those two decide.
      */
     public ConfigurationBuilder profile(final String name) {
         profileName = name;
         return this;
     }
 
-    /**
-     * Read a properties file. Without one, the system property {@code cairn.config} may name one.
-     *
-     * @param path of the file, or null.
-     * @return this.
-     */
+    /** Sets the properties file to read. If it is null, the system property {@code cairn.config} may name one. */
     public ConfigurationBuilder file(final Path path) {
         file = path;
         return this;
     }
 
-    /**
-     * Use other properties than those of the system.
-     *
-     * @param properties of which those with the prefix {@code cairn.} count.
-     * @return this.
-     */
+    /** Replaces the system properties. Only those with the prefix {@code cairn.} are used. */
     public ConfigurationBuilder systemProperties(final Properties properties) {
         system = properties;
         return this;
     }
 
-    /**
-     * Judge for another number of cores than this machine has.
-     *
-     * @param count of cores.
-     * @return this.
-     */
+    /** Resolves the configuration for a machine with the given number of cores and no memory limit. */
     public ConfigurationBuilder cores(final int count) {
         return limits(ProcessLimits.none(count));
     }
 
-    /**
-     * Judge for other limits than those of this process, and derive defaults from them.
-     *
-     * @param value memory and cores.
-     * @return this.
-     */
+    /** Derives defaults and validates against the given limits, instead of those of this process. */
     public ConfigurationBuilder limits(final ProcessLimits value) {
         limits = value;
         return this;
     }
 
     /**
-     * Set a value from code.
+     * Overrides a key.
      *
-     * @param key   of the registry.
-     * @param value as it would be written in a file; null takes back what code has set.
-     * @return this.
+     * @param value the value, in the syntax of the configuration file; null removes an earlier override.
      */
     public ConfigurationBuilder set(final ConfigKey key, final String value) {
         return set(key.name(), value);
     }
 
-    /**
-     * Set a value from code.
-     *
-     * @param key   of the registry.
-     * @param value one of the constants the key was registered with.
-     * @return this.
-     */
+    /** Overrides a choice key with one of its enum constants. */
     public ConfigurationBuilder set(final ConfigKey key, final Enum<?> value) {
         return set(key.name(), ConfigKey.word(value));
     }
 
     /**
-     * Set a value from code, by name.
+     * Overrides a key by name. An unknown name makes {@link #conclude()} fail.
      *
-     * @param name  of a key; an unknown one is an error in {@link #conclude()}.
-     * @param value as it would be written in a file; null takes back what code has set.
-     * @return this.
+     * @param value the value, in the syntax of the configuration file; null removes an earlier override.
      */
     public ConfigurationBuilder set(final String name, final String value) {
         if (value == null) {
@@ -129,10 +96,9 @@ public final class ConfigurationBuilder {
     }
 
     /**
-     * Resolve and judge.
+     * Merges the layers, derives the defaults and validates the result.
      *
-     * @return the configuration.
-     * @throws ConfigException that names key, value, origin and what would be right.
+     * @throws ConfigException if a setting is invalid.
      */
     public EffectiveConfiguration conclude() {
         final String systemConfig = system.getProperty(PREFIX + CONFIG);
@@ -168,7 +134,10 @@ public final class ConfigurationBuilder {
         return configuration;
     }
 
-    /** The application may have properties of its own with this prefix. @return warnings for those that are no keys. */
+    /**
+     * Applies the system properties, and returns a warning for each that is not a key. Those are not errors, because the application may use the same
+     * prefix.
+     */
     private List<String> putSystemProperties(final Map<ConfigKey, Setting> settings) {
         final List<String> names = Stream.concat(ConfigKeys.all().stream().map(ConfigKey::name), Stream.of(PROFILE, CONFIG)).toList();
         final List<String> warnings = new ArrayList<>();

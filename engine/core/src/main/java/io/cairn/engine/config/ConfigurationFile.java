@@ -8,9 +8,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * A configuration file: lines {@code key=value} of a properties file, however an editor saved it. Immutable.
- */
+/** A parsed properties file, in any encoding that {@link SavedText} supports. Immutable. */
 public final class ConfigurationFile {
     static final ConfigurationFile NONE = new ConfigurationFile(null, new Properties());
 
@@ -23,11 +21,9 @@ public final class ConfigurationFile {
     }
 
     /**
-     * Read a file.
+     * Reads a configuration file.
      *
-     * @param path of the file.
-     * @return what it says.
-     * @throws ConfigException that names the file, the line where it is known, and the way out.
+     * @throws ConfigException if the file is missing or unreadable; the message names the file, the line if known, and the remedy.
      */
     public static ConfigurationFile read(final Path path) {
         final Properties properties = new Properties();
@@ -41,37 +37,26 @@ public final class ConfigurationFile {
         return new ConfigurationFile(path, properties);
     }
 
-    /**
-     * The keys it has.
-     *
-     * @return their names, sorted.
-     */
+    /** Returns the keys in the file, sorted. */
     public Set<String> names() {
         return new TreeSet<>(properties.stringPropertyNames());
     }
 
-    /** @return the value as it stands there, null where there is none. */
+    /** Returns the raw value, including any quotes and comment, or null if the key is absent. */
     String written(final String name) {
         final String value = properties.getProperty(name);
         return value == null ? null : value.strip();
     }
 
-    /**
-     * A number, a word or a list of them.
-     *
-     * @param name of the key.
-     * @return the value, without quotes around it or a comment behind it; null where there is none.
-     */
+    /** Returns a value that is a number, a word or a list of them, without surrounding quotes or a trailing comment; null if the key is absent. */
     public String word(final String name) {
         return value(name, false);
     }
 
     /**
-     * A text that may hold anything, such as the name of a file.
+     * Returns a free-form value, such as a path; null if the key is absent.
      *
-     * @param name of the key.
-     * @return the value, null where there is none.
-     * @throws ConfigException where it is not clear what of it is meant.
+     * @throws ConfigException if the value is ambiguous, for example because it may end with a comment.
      */
     public String text(final String name) {
         return value(name, true);

@@ -1,17 +1,15 @@
 package io.cairn.engine.config;
 
-/**
- * Which media driver carries a member's messages, and who runs it.
- */
+/** Selects the Aeron media driver of a member, and the threads that run it. */
 public enum DriverMode {
-    /** An embedded one on the Sequencer's own thread: no hop, and no time for it while the Sequencer is busy elsewhere. */
+    /** An embedded driver that runs on the Sequencer's thread. This avoids a thread hop, but the driver stalls while the Sequencer is busy. */
     INVOKER,
-    /** An embedded one with a single thread. */
+    /** An embedded driver with one thread. */
     SHARED,
-    /** An embedded one with a thread each for conductor, sender and receiver. */
+    /** An embedded driver with separate conductor, sender and receiver threads. */
     DEDICATED,
-    /** One that runs already, in the directory {@code cluster.aeron.dir}. */
+    /** An external driver that is already running in {@code cluster.aeron.dir}. */
     EXTERNAL,
-    /** An embedded one, run by whom the cores are enough for: {@link ThreadChoice}. */
+    /** An embedded driver whose threading {@link ThreadChoice} selects from the number of cores. */
     AUTO
 }

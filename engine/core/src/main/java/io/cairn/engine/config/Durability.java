@@ -1,13 +1,11 @@
 package io.cairn.engine.config;
 
-/**
- * What an acknowledgement promises. Term, vote, configuration and truncation intents are forced at every level.
- */
+/** The durability of an acknowledged write. The term, vote, cluster configuration and truncation intents are fsynced at every level. */
 public enum Durability {
-    /** Handed to the operating system: survives a crash of the process, not a loss of power. */
+    /** Writes are acknowledged once the operating system has them. They survive a process crash, but not a power loss. */
     OS,
-    /** Forced before it is acknowledged, one force per group: survives a loss of power. */
+    /** Writes are fsynced before they are acknowledged, with group commit. They survive a power loss. */
     GROUP,
-    /** Forced every {@code durability.interval}: a loss of power may take what was acknowledged within that window. */
+    /** The log is fsynced every {@code durability.interval}. A power loss may lose the writes acknowledged since the last fsync. */
     INTERVAL
 }

@@ -6,11 +6,11 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The configuration a node runs with: one value per key, each with its origin. Profile, then file, then system properties {@code cairn.*}, then code;
- * the later wins. Immutable, any thread.
+ * The resolved configuration of a node: a value and its origin for each key. In increasing precedence, values come from the profile, the file, the
+ * {@code cairn.*} system properties and code. Immutable and thread-safe.
  */
 public final class EffectiveConfiguration {
-    /** How the warning about an ignored system property begins. */
+    /** The prefix of a warning about an ignored system property. */
     static final String PROPERTY_WARNING = "the system property ";
 
     private final String profileName;
@@ -27,18 +27,18 @@ public final class EffectiveConfiguration {
     }
 
     /**
-     * A value and where it came from.
+     * A value and its origin.
      *
-     * @param value  as written.
-     * @param origin for a person: {@code default}, {@code profile NAME}, {@code file PATH}, {@code system property NAME} or {@code code}.
-     * @param layer  that gave the value.
+     * @param value the value, as text.
+     * @param origin a description such as {@code default}, {@code profile NAME}, {@code file PATH}, {@code system property NAME} or {@code code}.
+     * @param layer the layer that supplied the value.
      */
     public record Setting(String value, String origin, Layer layer) {
     }
 
-    /** Where a value may come from, the weakest first. */
+    /** The sources of a value, in increasing precedence. */
     public enum Layer {
-        /** The registry. */
+        /** The key's built-in default. */
         DEFAULT,
         /** The profile. */
         PROFILE,
@@ -46,143 +46,79 @@ public final class EffectiveConfiguration {
         FILE,
         /** A system property. */
         SYSTEM,
-        /** The embedding program, or an option of the command line. */
+        /** The application's code, or a command-line option. */
         CODE
     }
 
-    /**
-     * Start to build a configuration.
-     *
-     * @return a new builder.
-     */
+    /** Returns a new builder. */
     public static ConfigurationBuilder builder() {
         return new ConfigurationBuilder();
     }
 
-    /**
-     * Name of the profile.
-     *
-     * @return the name.
-     */
+    /** Returns the name of the profile. */
     public String profileName() {
         return profileName;
     }
 
-    /** The limits that the values were fitted to. */
+    /** Returns the process limits from which the defaults were derived. */
     ProcessLimits limits() {
         return limits;
     }
 
-    /**
-     * The setting of a key.
-     *
-     * @param key of the registry.
-     * @return its value and origin.
-     */
+    /** Returns the value and origin of a key. */
     public Setting setting(final ConfigKey key) {
         return settings.get(key);
     }
 
-    /**
-     * What is allowed, yet probably not meant.
-     *
-     * @return one line each.
-     */
+    /** Returns one line for each setting that is valid but probably unintended. */
     public List<String> warnings() {
         return warnings;
     }
 
-    /**
-     * Those {@link #warnings} that name a system property with the prefix {@code cairn.} which is not a key.
-     *
-     * @return one line for each.
-     */
+    /** Returns the {@link #warnings} about system properties that have the prefix {@code cairn.} but are not keys. */
     public List<String> ignoredProperties() {
         return warnings().stream().filter(warning -> warning.startsWith(PROPERTY_WARNING)).toList();
     }
 
-    /**
-     * The value as written.
-     *
-     * @param key of any type.
-     * @return the text.
-     */
+    /** Returns the value of a key of any type, as text. */
     public String text(final ConfigKey key) {
         return settings.get(key).value();
     }
 
-    /**
-     * The value of a {@link ValueType#SIZE} key.
-     *
-     * @param key of that type.
-     * @return bytes.
-     */
+    /** Returns the value of a {@link ValueType#SIZE} key, in bytes. */
     public long sizeBytes(final ConfigKey key) {
         return number(key, ValueType.SIZE);
     }
 
-    /**
-     * The value of a {@link ValueType#DURATION} key.
-     *
-     * @param key of that type.
-     * @return nanoseconds.
-     */
+    /** Returns the value of a {@link ValueType#DURATION} key, in nanoseconds. */
     public long durationNs(final ConfigKey key) {
         return number(key, ValueType.DURATION);
     }
 
-    /**
-     * The value of a {@link ValueType#INTEGER} key.
-     *
-     * @param key of that type.
-     * @return the number.
-     */
+    /** Returns the value of a {@link ValueType#INTEGER} key. */
     public long integer(final ConfigKey key) {
         return number(key, ValueType.INTEGER);
     }
 
-    /**
-     * The value of a {@link ValueType#DECIMAL} key.
-     *
-     * @param key of that type.
-     * @return the number.
-     */
+    /** Returns the value of a {@link ValueType#DECIMAL} key. */
     public double decimal(final ConfigKey key) {
         require(key, ValueType.DECIMAL);
         return Double.parseDouble(text(key));
     }
 
-    /**
-     * The value of a {@link ValueType#BOOLEAN} key.
-     *
-     * @param key of that type.
-     * @return the value.
-     */
+    /** Returns the value of a {@link ValueType#BOOLEAN} key. */
     public boolean bool(final ConfigKey key) {
         require(key, ValueType.BOOLEAN);
         return Boolean.parseBoolean(text(key));
     }
 
-    /**
-     * The value of a {@link ValueType#CHOICE} key.
-     *
-     * @param key  of that type.
-     * @param type the enumeration the key was registered with.
-     * @param <E>  the enumeration.
-     * @return the constant.
-     */
+    /** Returns the value of a {@link ValueType#CHOICE} key, as a constant of the enum that the key was defined with. */
     public <E extends Enum<E>> E choice(final ConfigKey key, final Class<E> type) {
         require(key, ValueType.CHOICE);
         return Enum.valueOf(type, text(key).toUpperCase(Locale.ROOT).replace('-', '_'));
     }
 
-    /**
-     * The value of a key that holds a directory.
-     *
-     * @param key  of type {@link ValueType#TEXT}.
-     * @param otherwise where the value is empty.
-     * @return the directory.
-     */
+    /** Returns the value of a {@link ValueType#TEXT} key as a path, or {@code otherwise} if the value is empty. */
     public Path directory(final ConfigKey key, final Path otherwise) {
         require(key, ValueType.TEXT);
         return text(key).isEmpty() ? otherwise : Path.of(text(key));
@@ -200,19 +136,15 @@ public final class EffectiveConfiguration {
     }
 
     /**
-     * Refuse what works on a node of its own and not between members of a cluster.
+     * Rejects settings that are valid on a single node but not in a cluster.
      *
-     * @throws ConfigException with the key, where it comes from, and the way out.
+     * @throws ConfigException if there is such a setting; the message names the key, its origin and the remedy.
      */
     public void checkForMember() {
         ConfigValidator.refuseForMember(this);
     }
 
-    /**
-     * The threads that were chosen, then every key with its value, origin, meaning and cost, for a person.
-     *
-     * @return some lines for each key.
-     */
+    /** Returns a human-readable report of the chosen threads, and of every key with its value, origin, meaning and cost. */
     public String explain() {
         final StringBuilder text = new StringBuilder(8192);
         text.append("profile ").append(profileName).append(": ").append(Profile.named(profileName).description()).append('\n');
@@ -226,12 +158,7 @@ public final class EffectiveConfiguration {
         return text.toString();
     }
 
-    /**
-     * One key with its value, origin, meaning and cost, for a person.
-     *
-     * @param key to explain.
-     * @return some lines.
-     */
+    /** Returns a human-readable report of one key, with its value, origin, meaning and cost. */
     public String explain(final ConfigKey key) {
         final Setting setting = settings.get(key);
         return key.name() + " = " + (setting.value().isEmpty() ? "\"\"" : setting.value()) + "  (" + setting.origin() + ")\n" +

@@ -1,15 +1,13 @@
 package io.cairn.engine.config;
 
-/**
- * How a group of records is forced to the device.
- */
+/** The system calls that make a group of log records durable. */
 public enum ForceChoice {
-    /** The way that measured fastest at the durability level: {@link #PWRITE} under group, {@link #MSYNC} elsewhere. */
+    /** The fastest method for the durability level: {@link #PWRITE} with {@code durability=group}, otherwise {@link #MSYNC}. */
     AUTO,
-    /** {@code msync} of the range of the mapping. */
+    /** {@code msync} on the written range of the mapping. */
     MSYNC,
-    /** {@code fdatasync} of the segment's file. */
+    /** {@code fdatasync} on the segment file. */
     FDATASYNC,
-    /** {@code pwrite} of the group, then {@code fdatasync}; the mapping serves reads. */
+    /** {@code pwrite} of the group, then {@code fdatasync}. The mapping is used only for reads. */
     PWRITE
 }

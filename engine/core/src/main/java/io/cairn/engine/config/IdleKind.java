@@ -1,15 +1,13 @@
 package io.cairn.engine.config;
 
-/**
- * What an agent does when a duty cycle found no work.
- */
+/** The idle strategy of an agent whose duty cycle found no work. */
 public enum IdleKind {
-    /** Spins on the core it runs on: the shortest wake-up, one core spent. */
+    /** Busy-spins. Has the lowest latency, and uses a whole core. */
     BUSY_SPIN,
-    /** Yields the core to whoever else is runnable, then looks again. */
+    /** Yields the core to other runnable threads, then polls again. */
     YIELD,
-    /** Spins, then yields, then parks. Under a light load the agents park at once. */
+    /** Spins, then yields, then parks. Under a light load, parks immediately. */
     BACKOFF,
-    /** Parks for a fixed short time: the least processor time, the longest wake-up. */
+    /** Parks for a short fixed time. Uses the least CPU, and has the highest latency. */
     PARK
 }

@@ -1,20 +1,17 @@
 package io.cairn.engine.config;
 
-/**
- * A list of members in a setting, such as {@code 0,1}.
- */
+/** Parses a setting that lists member ids, such as {@code 0,1}. */
 public final class MemberIds {
-    /** One more than the highest id of a member. */
+    /** The exclusive upper bound of member ids. */
     private static final int IDS_MAX = 32;
 
     private MemberIds() {
     }
 
     /**
-     * @param configuration that has the list.
-     * @param key           of the list; its ids are separated by commas, or by spaces.
-     * @return a bit for each member.
-     * @throws ConfigException when something else stands there.
+     * Returns a bit mask of the member ids in a setting, which are separated by commas or spaces.
+     *
+     * @throws ConfigException if an item is not a valid id.
      */
     public static long mask(final EffectiveConfiguration configuration, final ConfigKey key) {
         final String text = configuration.text(key).strip();

@@ -1,15 +1,16 @@
 package io.cairn.engine.config;
 
-/**
- * Whether members of a cluster with a secret prove to each other who they are.
- */
+/** Whether the members of a cluster with a shared secret authenticate their messages to each other with MACs. */
 public enum MembersProof {
-    /** As the directory of the member has it: {@link #REQUIRE} where it was made by a program that knows proofs, otherwise {@link #ACCEPT}. */
+    /**
+     * {@link #REQUIRE} if the data directory was created with a secret by a release that supports MACs, or was started with that mode. Otherwise
+     * {@link #ACCEPT}.
+     */
     AUTO,
-    /** They prove nothing, as all members did once. */
+    /** Members do not authenticate each other. */
     OFF,
-    /** Whoever can prove it does; whoever cannot is heard as well. For the time of an upgrade. */
+    /** Uses MACs with peers that support them, and also accepts unauthenticated peers. Intended for a rolling upgrade. */
     ACCEPT,
-    /** Nobody is heard who does not prove it. */
+    /** Drops messages from unauthenticated peers. */
     REQUIRE
 }

@@ -9,17 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the system lets this process have, where that is less than what the machine has: a container's limits. Memory is that of the control groups of
- * the process, of either version, and of all groups around them that can be seen; cores are those that Java counts, which knows affinity and quotas.
- * Java rounds a quota up; here it is rounded down, because a thread that spins on a fraction of a core gets the whole process throttled.
+ * The memory and CPU limits of this process, such as those of a container. The memory limit is the lowest among the process's cgroups (v1 or v2) and
+ * their visible ancestors. The core count is the JVM's, which reflects affinity and CPU quotas. The JVM rounds a fractional quota up, but this class
+ * rounds it down, because a thread that spins on a fraction of a core gets the whole process throttled.
  *
- * @param memoryBytes  that the process and its neighbours in the group may take before they are throttled or killed; {@link #UNLIMITED} if none.
- * @param freeBytes    of these, what is not taken, or taken by cached files only.
- * @param cores        for this process.
- * @param machineCores that the machine has.
+ * @param memoryBytes the memory that the cgroup may use before it is throttled or killed; {@link #UNLIMITED} if there is no limit.
+ * @param freeBytes the part of that limit that is unused, or holds only cached files.
+ * @param cores the number of cores that this process may use.
+ * @param machineCores the number of cores in the machine.
  */
 public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int machineCores) {
-    /** No limit. */
+    /** The value of a memory size that has no limit. */
     public static final long UNLIMITED = Long.MAX_VALUE;
 
     private static final int TEXT_BYTES_MAX = 1 << 20;
@@ -27,30 +27,20 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     private static final int POINT_FIELD = 4;
     private static final long KIB = 1_024;
 
-    /**
-     * Those of a machine that a process has for itself.
-     *
-     * @param cores of it.
-     * @return no limits.
-     */
+    /** Returns the limits of a dedicated machine with the given number of cores and no memory limit. */
     public static ProcessLimits none(final int cores) {
         return new ProcessLimits(UNLIMITED, UNLIMITED, cores, cores);
     }
 
-    /**
-     * Those of this process now.
-     *
-     * @return read anew.
-     */
+    /** Reads the current limits of this process. The result is not cached. */
     public static ProcessLimits current() {
         return of(Path.of("/"));
     }
 
     /**
-     * Those that a system tells of.
+     * Reads the limits from {@code proc} and {@code sys}. A limit that cannot be read is treated as absent.
      *
-     * @param system where proc and sys are: the root, but for tests.
-     * @return what is not told is not limited.
+     * @param system the directory that contains both; the file system root, except in tests.
      */
     public static ProcessLimits of(final Path system) {
         return of(system, Runtime.getRuntime().availableProcessors());
@@ -58,7 +48,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
 
     static ProcessLimits of(final Path system, final int javaCores) {
         final double quota = groups(system, "cpu").stream().mapToDouble(ProcessLimits::quotaCores).min().orElse(Double.POSITIVE_INFINITY);
-        // Any other count comes from the affinity mask or from -XX:ActiveProcessorCount.
+        // Round down only if the JVM's count came from the quota, and not from the affinity mask or -XX:ActiveProcessorCount.
         final int cores = Math.ceil(quota) == javaCores ? Math.max(1, (int)quota) : javaCores;
         final int machineCores = (int)lines(system.resolve("proc/cpuinfo")).stream().filter(line -> line.startsWith("processor")).count();
         final long total = lines(system.resolve("proc/meminfo")).stream().filter(line -> line.startsWith("MemTotal:"))
@@ -72,7 +62,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
             isLimited ? limits.memoryBytes : UNLIMITED, isLimited ? limits.freeBytes : UNLIMITED, cores, Math.max(javaCores, machineCores));
     }
 
-    /** The directories of the process's groups that may have this controller, and of the groups around them. */
+    /** Returns the directories of the process's cgroups that may have this controller, and of their ancestors. */
     private static List<Path> groups(final Path system, final String controller) {
         final List<Path> groups = new ArrayList<>();
         for (final String group : lines(system.resolve("proc/self/cgroup"))) {
@@ -84,7 +74,10 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return groups;
     }
 
-    /** A group and those around it. A container sees its own group as the root, or the machine's tree from its own group on. */
+    /**
+     * Returns the directories of a cgroup and its visible ancestors. In a container, either the path or the mount is rooted at the container's own
+     * cgroup.
+     */
     private static List<Path> ancestry(final Path system, final String controller, final boolean isUnified, final String path) {
         final List<Path> groups = new ArrayList<>();
         for (final String mount : lines(system.resolve("proc/self/mountinfo"))) {
@@ -104,7 +97,9 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return groups;
     }
 
-    /** Version 2 has quota and period in one file, version 1 in two. No quota is written as {@code max} or -1. */
+    /**
+     * Returns a cgroup's CPU quota in cores, or infinity if it is {@code max} or -1. Quota and period are in one file in v2, and in two files in v1.
+     */
     private static double quotaCores(final Path group) {
         final String[] both = String.join("", lines(group.resolve("cpu.max"))).split(" ");
         final long quota = both.length == 2 ? number(both[0]) : first(group.resolve("cpu.cfs_quota_us"));
@@ -117,7 +112,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
 
     private ProcessLimits narrowed(final Path group) {
         final List<String> statistics = lines(group.resolve("memory.stat"));
-        // The first version tells what groups that cannot be seen allow.
+        // In cgroup v1, hierarchical_memory_limit also covers ancestors that are not visible.
         final long limit = Math.min(
             Math.min(first(group.resolve("memory.max")), first(group.resolve("memory.high"))),
             Math.min(first(group.resolve("memory.limit_in_bytes")), statistic(statistics, "hierarchical_memory_limit", UNLIMITED)));
@@ -142,14 +137,14 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return lines.isEmpty() ? UNLIMITED : number(lines.get(0));
     }
 
-    /** What is no number, {@code max} for instance, limits nothing. */
+    /** Parses a limit. Anything that is not a number, such as {@code max}, means unlimited. */
     private static long number(final String text) {
         return text.strip().matches("\\d{1,18}") ? Long.parseLong(text.strip()) : UNLIMITED;
     }
 
-    /** A file that is not there has none. */
+    /** Returns the lines of a file; empty if it cannot be read. */
     private static List<String> lines(final Path file) {
-        // One large read: files of the kernel say that they are empty.
+        // Read with a fixed large limit, because files in /proc and /sys do not report their real size.
         try (InputStream stream = Files.newInputStream(file)) {
             return new String(stream.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8).lines().toList();
         } catch (final IOException ex) {
@@ -157,7 +152,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         }
     }
 
-    /** @return whether the system throttles or kills this process before the machine's memory ends. */
+    /** Returns true if the process's memory limit is below the machine's memory. */
     public boolean isMemoryLimited() {
         return memoryBytes != UNLIMITED;
     }

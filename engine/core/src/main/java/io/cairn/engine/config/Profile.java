@@ -11,11 +11,9 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * A named set of values, shipped as a properties file in the jar. A key that a profile does not set has the registry's default.
- */
+/** A named set of configuration values, shipped as a properties file in the jar. Keys that a profile does not set keep their defaults. */
 public final class Profile {
-    /** The profile that is used where none is named. */
+    /** The profile that is used if none is selected. */
     public static final String DEFAULT_NAME = "balanced";
 
     private static final String DESCRIPTION = "profile.description";
@@ -32,21 +30,15 @@ public final class Profile {
         this.values = values;
     }
 
-    /**
-     * Names of the shipped profiles, the default first.
-     *
-     * @return the names.
-     */
+    /** Returns the names of the built-in profiles, the default first. */
     public static List<String> names() {
         return NAMES;
     }
 
     /**
-     * Load a shipped profile.
+     * Returns the built-in profile with the given name, ignoring case.
      *
-     * @param written name of the profile, in any case.
-     * @return the profile.
-     * @throws ConfigException if there is none of that name.
+     * @throws ConfigException if there is no such profile.
      */
     public static Profile named(final String written) {
         final String name = ConfigKey.word(String.valueOf(written));
@@ -71,29 +63,17 @@ public final class Profile {
         return new Profile(name, description == null ? "" : description, Map.copyOf(values));
     }
 
-    /**
-     * Name.
-     *
-     * @return the name.
-     */
+    /** Returns the profile's name. */
     public String name() {
         return name;
     }
 
-    /**
-     * Whom the profile is for, in a sentence.
-     *
-     * @return the description.
-     */
+    /** Returns a one-sentence description of the profile's purpose. */
     public String description() {
         return description;
     }
 
-    /**
-     * The values the profile sets.
-     *
-     * @return key to value, as written.
-     */
+    /** Returns the values that the profile sets, by key name. */
     public Map<String, String> values() {
         return values;
     }

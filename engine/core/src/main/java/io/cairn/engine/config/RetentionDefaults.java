@@ -5,7 +5,7 @@ import io.cairn.engine.config.EffectiveConfiguration.Setting;
 
 import java.util.Map;
 
-/** Switches off the defaults that would override what the user chose for log retention and snapshot triggers. A key that the user set stays. */
+/** Disables defaults that would override the user's choice of log retention or snapshot triggers. Keys that the user set are left unchanged. */
 final class RetentionDefaults {
     private RetentionDefaults() {
     }
@@ -14,7 +14,7 @@ final class RetentionDefaults {
         if (isSetByUser(settings.get(ConfigKeys.LOG_TRAILING_ENTRIES))) {
             switchOff(settings, ConfigKeys.LOG_TRAILING_BYTES_MAX, ConfigKeys.LOG_TRAILING_ENTRIES + " is set");
         }
-        // Without the ratio, snapshots follow the user's own limits or schedule.
+        // A user who disables the ratio wants snapshots only at their own limits or schedule.
         if (Double.parseDouble(settings.get(ConfigKeys.SNAPSHOT_TRIGGER_RATIO).value()) == 0) {
             final String reason = ConfigKeys.SNAPSHOT_TRIGGER_RATIO + " is off";
             switchOff(settings, ConfigKeys.SNAPSHOT_TRIGGER_REPLAY, reason);

@@ -23,8 +23,8 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /**
- * A text as somebody saved it, read as the bytes that UTF-8 has for it, without a byte-order mark. The first bytes say how it was written: a mark, or
- * that it was compressed. This is the one place that looks at them; what has none is handed on as it is. One thread.
+ * A stream that converts a text file to UTF-8 without a byte-order mark. It detects byte-order marks and gzip compression from the first bytes. Input
+ * with neither is passed through unchanged, unless a charset is given. Not thread-safe.
  */
 public final class SavedText extends InputStream {
     private static final int HEAD_BYTES = 4096;
@@ -40,7 +40,7 @@ public final class SavedText extends InputStream {
         "(\u00B5/\u00FD", "compressed with zstd: unpack it first",
         "BZh91AY&SY", "compressed with bzip2: unpack it first");
 
-    /** It was saved in a way that is known and not read, or that is not clear. The message says what to do. */
+    /** Thrown if the input's format is unsupported or ambiguous. The message gives the remedy. */
     public static final class UnreadableException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -58,10 +58,9 @@ public final class SavedText extends InputStream {
     private InputStream content;
 
     /**
-     * Over what was saved, which is looked at when it is read first.
+     * Creates a stream that detects the source's format on the first read, and closes the source when it is closed.
      *
-     * @param source   closed with this.
-     * @param unmarked what it is in where no mark says so; null for UTF-8, or for bytes that are no text.
+     * @param unmarked the charset of input without a byte-order mark; null for UTF-8 or binary data.
      */
     public SavedText(final InputStream source, final Charset unmarked) {
         this(source, unmarked, 0);
@@ -74,11 +73,9 @@ public final class SavedText extends InputStream {
     }
 
     /**
-     * All of a text that a person wrote.
+     * Reads a whole text file, which must be UTF-8 or have a byte-order mark.
      *
-     * @param file in UTF-8, or with a mark that says otherwise.
-     * @return the text.
-     * @throws IOException that names the line where it is none, and the way out.
+     * @throws IOException if the file cannot be read or is not valid text; the message names the line and the remedy.
      */
     public static String read(final Path file) throws IOException {
         final byte[] bytes;
@@ -146,13 +143,17 @@ public final class SavedText extends InputStream {
         final InputStream rest = new FilterInputStream(source) {
             @Override
             public void close() {
-                // SequenceInputStream closes a part at its end, but available() may still ask the source. SavedText.close() closes it.
+                // Keep the source open: SequenceInputStream closes each part at its end, but available() may still use it. SavedText.close() closes
+                // it.
             }
         };
         return new SequenceInputStream(new ByteArrayInputStream(head, offset, headLength - offset), rest);
     }
 
-    /** Waits for no more than it takes to know: whoever writes lines one by one waits for an answer to the first. */
+    /**
+     * Returns true if the input starts with the given bytes. Blocks only for the bytes needed to decide, because an interactive writer may be waiting
+     * for a response to its first line.
+     */
     private boolean begins(final byte[] mark) throws IOException {
         for (int i = 0; i < mark.length; i++) {
             if (i == headLength && !readMore() || head[i] != mark[i]) {
@@ -169,7 +170,7 @@ public final class SavedText extends InputStream {
         return count > 0;
     }
 
-    /** A mark of UTF-16 may also be the first two bytes of a key that is no text: then what follows has no lines of UTF-16. */
+    /** Checks that the input after an apparent byte-order mark is really UTF-16 text. The same two bytes could also begin a binary key. */
     private boolean isTextIn(final Charset wide, final int offset) throws IOException {
         while (true) {
             final boolean isAll = isEnded;
@@ -190,7 +191,7 @@ public final class SavedText extends InputStream {
         }
     }
 
-    /** Printable ASCII and zeros in turn, four times and more. */
+    /** Returns true if the first eight bytes alternate between printable ASCII and zero, as UTF-16 does. */
     private boolean looksLike(final Charset wide) {
         final int zero = StandardCharsets.UTF_16LE.equals(wide) ? 1 : 0;
         for (int i = 0; i < 8; i++) {
@@ -224,7 +225,7 @@ public final class SavedText extends InputStream {
         }
     }
 
-    /** Of the source: what lies here already is little, and whoever asks wants to know whether somebody is waited for. */
+    /** Returns the bytes available in the source, ignoring the few that are buffered here. Callers use it to tell whether a read may block. */
     @Override
     public int available() throws IOException {
         return source.available();
@@ -235,7 +236,7 @@ public final class SavedText extends InputStream {
         source.close();
     }
 
-    /** Characters of another charset as UTF-8. */
+    /** Converts a stream from another charset to UTF-8. */
     private static final class Transcoded extends InputStream {
         private final Reader reader;
         private final Charset charset;
@@ -276,7 +277,7 @@ public final class SavedText extends InputStream {
                     return false;
                 }
                 if (Character.isHighSurrogate(chars[count - 1])) {
-                    // The decoder gives both halves or reports the first.
+                    // Complete the surrogate pair. The decoder either returns both halves or reports an error.
                     count += Math.max(0, reader.read(chars, count, 1));
                 }
                 bytes = new String(chars, 0, count).getBytes(StandardCharsets.UTF_8);

@@ -3,25 +3,19 @@ package io.cairn.engine.config;
 import java.util.Collection;
 import java.util.Locale;
 
-/**
- * Finds the word that was probably meant.
- */
+/** Suggests corrections for misspelled names, by edit distance. */
 final class Spelling {
     private static final int SHORT_LENGTH = 5;
 
     private Spelling() {
     }
 
-    /**
-     * A question for the end of a message.
-     *
-     * @return {@code " (did you mean X?)"}, or empty if none is near.
-     */
+    /** Returns {@code " (did you mean X?)"} to append to a message, or an empty string if no candidate is close. */
     static String suggestion(final String word, final Collection<String> words) {
         String nearest = null;
         int nearestDistance = Math.max(2, word.length() / 3) + 1;
         for (final String candidate : words) {
-            // Words are at least as far apart as their lengths: a long one that is nothing like a key costs nothing.
+            // The edit distance is at least the difference in length, so skip computing it for candidates that cannot be nearer.
             final boolean isPart = candidate.endsWith("." + word) || candidate.startsWith(word + ".");
             final boolean isFar = Math.abs(word.length() - candidate.length()) >= nearestDistance;
             final int distance = isPart ? 1 : isFar ? nearestDistance : distance(word, candidate);
@@ -33,7 +27,7 @@ final class Spelling {
         return nearest == null ? "" : " (did you mean " + nearest + "?)";
     }
 
-    /** @return true if the word is one of the others but for its case and a typing mistake or two. */
+    /** Returns true if the word matches a candidate, allowing for case, separators and one or two typos. */
     static boolean isNearMiss(final String word, final Collection<String> words) {
         final int distanceMax = word.length() <= SHORT_LENGTH ? 1 : 2;
         final String plain = word.toLowerCase(Locale.ROOT).replace('_', '.').replace('-', '.');

@@ -1,22 +1,20 @@
 package io.cairn.engine.config;
 
-/**
- * Which threads run the agents. The Snapshotter has a thread of its own in every mode.
- */
+/** Selects the threads that run the agents. The Snapshotter has its own thread in every mode. */
 public enum ThreadingMode {
-    /** Sequencer, Syncer and Applier have a thread each. */
+    /** The Sequencer, Syncer and Applier each have their own thread. */
     DEDICATED,
-    /** Sequencer and Applier share one thread; the Syncer has its own. */
+    /** The Sequencer and Applier share one thread; the Syncer has its own. */
     SHARED,
-    /** One thread of the engine does everything that a command waits for: under {@code group} it forces too. Elsewhere as {@link #SHARED}. */
+    /** With {@code durability=group}, one thread appends, fsyncs and applies. At other durability levels it is the same as {@link #SHARED}. */
     SINGLE,
-    /** The embedding application calls {@code doWork()} on its own thread; the caller forces inline. */
+    /** The application runs the engine, including fsyncs, by calling {@code doWork()} on its own thread. */
     INVOKER,
-    /** One that fits the cores, the durability and the company of a node: {@link ThreadChoice}. */
+    /** {@link ThreadChoice} selects a mode from the number of cores, the durability level and whether the node is in a cluster. */
     AUTO,
     /**
-     * Whoever waits for an answer does the engine's work meanwhile, and a thread of the engine where nobody waits. For a node of its own; a member,
-     * which hears others as well, is as {@link #SINGLE}.
+     * Callers run the engine while they wait for replies, and an engine thread runs it when no caller is waiting. A cluster member must also serve
+     * its peers, so it uses {@link #SINGLE} instead.
      */
     CALLERS
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads sizes and durations with the units that people write. */
+/** Parses sizes and durations with common unit suffixes. */
 final class Units {
     private static final Pattern SIZE = Pattern.compile("(\\d+) ?(?:([kmg])(?:i?b)?|b)");
     private static final Pattern DURATION = Pattern.compile("(\\d+) ?(ns|us|ms|s|m|min|h|d)");
@@ -25,7 +25,7 @@ final class Units {
         return SystemUtil.parseSize("size", size.matches() ? size.group(1) + Objects.toString(size.group(2), "") : text);
     }
 
-    /** One that does not fit is {@link Long#MAX_VALUE}. */
+    /** Parses a duration. Saturates at {@link Long#MAX_VALUE}. */
     static long durationNs(final String text) {
         final String lowerCase = text.toLowerCase(Locale.ROOT);
         final Matcher duration = DURATION.matcher(lowerCase);

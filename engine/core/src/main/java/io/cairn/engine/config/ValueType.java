@@ -8,15 +8,15 @@ public enum ValueType {
     SIZE("bytes", "a size such as 64k, 16m or 1g"),
     /** A duration in nanoseconds, written with the suffixes ns, us, ms, s, m or min, h or d. */
     DURATION("nanoseconds", "a duration such as 500us, 10ms or 30s"),
-    /** A whole number. */
+    /** An integer. */
     INTEGER("", "a whole number"),
     /** A decimal number. */
     DECIMAL("", "a number such as 2 or 0.5"),
     /** True or false. */
     BOOLEAN("", "true or false"),
-    /** One of a closed set of words. */
+    /** One of a fixed set of words. */
     CHOICE("", "one of the listed words"),
-    /** Any text, empty included. */
+    /** Any text, which may be empty. */
     TEXT("", "a text");
 
     private final String unit;
@@ -27,20 +27,16 @@ public enum ValueType {
         this.expected = expected;
     }
 
-    /**
-     * Unit of the parsed value.
-     *
-     * @return the unit, empty where the type has none.
-     */
+    /** Returns the unit of the parsed value, or an empty string if the type has none. */
     public String unit() {
         return unit;
     }
 
     /**
-     * Reads a value of this type, which must be {@link #SIZE}, {@link #DURATION} or {@link #INTEGER}.
+     * Parses a value of this type, which must be {@link #SIZE}, {@link #DURATION} or {@link #INTEGER}.
      *
      * @return the value in its {@link #unit}.
-     * @throws NumberFormatException if the text is not such a value.
+     * @throws NumberFormatException if the text is not a valid value.
      */
     public long parseLong(final String text) {
         if (text.isEmpty()) {

@@ -5,9 +5,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
 /**
- * A value as people write it, in a file or behind {@code --set}. Quotes around it are read, and so is a comment behind what cannot hold one, a number
- * or a word. In a text, such as the name of a directory, all that may be meant otherwise is refused with the way to write it: a directory made under
- * a name that nobody meant is found when the data is missed.
+ * Parses a value from a configuration file or {@code --set}. It strips surrounding quotes, and a trailing comment after a number or word. A free-form
+ * value such as a path is rejected if it is ambiguous, because data written to an unintended directory may go unnoticed until it is needed.
  */
 final class WrittenValue {
     private static final String PLAIN_QUOTES = "\"'";
@@ -17,11 +16,10 @@ final class WrittenValue {
     }
 
     /**
-     * Reads a value.
+     * Returns the value without quotes or a comment.
      *
-     * @param isText  whether it may hold anything.
-     * @return what is meant.
-     * @throws IllegalArgumentException with what is wrong and how to write it, to stand behind the value.
+     * @param isText true for a free-form value.
+     * @throws IllegalArgumentException if the value is malformed or ambiguous; the message is meant to be appended to the value.
      */
     static String read(final String written, final boolean isText) {
         final String value = trim(written);
@@ -35,7 +33,7 @@ final class WrittenValue {
         return meant;
     }
 
-    /** Spaces that stick to what was copied from a page are among those that nobody sees. */
+    /** Trims white space, including the non-breaking and zero-width spaces that come with text copied from a web page. */
     private static String trim(final String text) {
         int start = 0;
         int end = text.length();
@@ -82,7 +80,7 @@ final class WrittenValue {
         return comment < 0 ? value : trim(value.substring(0, comment));
     }
 
-    /** @return where a comment begins behind a blank, or at once; -1 where there is none. */
+    /** Returns the position of a comment marker at the start or after white space; -1 if there is none. */
     private static int comment(final String value) {
         for (int i = 0; i < value.length(); i++) {
             final char c = value.charAt(i);
@@ -118,7 +116,7 @@ final class WrittenValue {
         }
     }
 
-    /** Whoever changes the name must know where the data is that was written under the other one. */
+    /** Returns a hint if a file exists under the literal, unparsed name, so that the user can move its data. Otherwise returns an empty string. */
     private static String earlier(final String written) {
         try {
             final Path path = Path.of(written);
