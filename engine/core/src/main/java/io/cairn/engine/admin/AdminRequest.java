@@ -3,38 +3,38 @@ package io.cairn.engine.admin;
 import java.util.List;
 
 /**
- * One question to one member.
+ * An administrative request to one member.
  *
- * @param operation of the constants.
- * @param member    whom leadership is handed to; −1 for whoever holds most.
- * @param force     add members although nobody answers for them.
+ * @param operation one of the constants of this class.
+ * @param member the target of a leadership transfer; −1 for the most up-to-date member.
+ * @param force true to add members even if they do not respond.
  */
 public record AdminRequest(int operation, int member, long index, boolean force, List<Edit> edits) {
-    /** Who are you, and how far? */
+    /** Requests the member's status and log positions. */
     public static final int STATUS = 1;
-    /** Leader: log an entry at which every member takes its digest. */
+    /** Asks the leader to log a marker entry, at which every member computes its digest. */
     public static final int MARK = 2;
-    /** What was your digest at that entry? Answered once it is known. */
+    /** Requests the member's digest at a marker entry. The reply is sent once the digest is computed. */
     public static final int DIGEST = 3;
-    /** Leader: change the members. */
+    /** Asks the leader to change the membership. */
     public static final int CHANGE = 4;
-    /** Leader: hand over. */
+    /** Asks the leader to transfer leadership. */
     public static final int TRANSFER = 5;
-    /** Take a snapshot now. Answered once it is published. */
+    /** Requests a snapshot. The reply is sent once the snapshot is published. */
     public static final int SNAPSHOT = 6;
-    /** Begin a compaction. Answered at once, as {@link #COMPACTION} is. */
+    /** Starts a compaction. The reply is immediate, and has the same form as for {@link #COMPACTION}. */
     public static final int COMPACT = 7;
     /**
-     * How far is the compaction? While it runs: {@code TRY_AGAIN}, with the bytes written as index and those expected in all as digest. When it is
-     * done: {@code OK}, with the bytes on disk before as index and afterwards as digest.
+     * Requests the progress of a compaction. While it runs, the reply is {@code TRY_AGAIN}, with the bytes written in {@code index} and the expected
+     * total in {@code digest}. Afterwards it is {@code OK}, with the disk usage before in {@code index} and after in {@code digest}.
      */
     public static final int COMPACTION = 8;
 
     /**
-     * One edit of the members.
+     * One step of a membership change.
      *
-     * @param action   of {@link io.cairn.engine.cluster.membership.MemberChange}.
-     * @param endpoint HOST:PORT of a new member; empty otherwise.
+     * @param action a constant of {@link io.cairn.engine.cluster.membership.MemberChange}.
+     * @param endpoint the HOST:PORT of a new member; otherwise empty.
      */
     public record Edit(int action, int id, String endpoint) {
     }
@@ -47,17 +47,15 @@ public record AdminRequest(int operation, int member, long index, boolean force,
         return new AdminRequest(DIGEST, -1, index, false, List.of());
     }
 
-    /**
-     * @param member who is to lead; −1 for whoever holds most.
-     * @return asks the leader to hand over.
-     */
+    /** Returns a request to transfer leadership to the given member; −1 selects the most up-to-date one. */
     public static AdminRequest transfer(final int member) {
         return new AdminRequest(TRANSFER, member, 0, false, List.of());
     }
 
     /**
-     * @param force although nobody answers for a new one.
-     * @return asks the leader to change the members.
+     * Returns a request to change the membership.
+     *
+     * @param force true to add members even if they do not respond.
      */
     public static AdminRequest change(final List<Edit> edits, final boolean force) {
         return new AdminRequest(CHANGE, -1, 0, force, List.copyOf(edits));

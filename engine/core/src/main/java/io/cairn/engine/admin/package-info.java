@@ -1,4 +1,2 @@
-/**
- * The request and the reply of {@code CairnClient.administer}. They stay in this package because that public method names them.
- */
+/** The request and reply of {@code CairnClient.administer}. They must stay in this package because they appear in that public signature. */
 package io.cairn.engine.admin;

@@ -2,35 +2,30 @@ package io.cairn.engine.gateway;
 
 import org.agrona.DirectBuffer;
 
-/**
- * Answers what a client asks of this one member: bytes in, bytes out, whatever they mean.
- */
+/** Handles the requests that clients send to one specific member. Requests and replies are opaque bytes. */
 @FunctionalInterface
 public interface AdminHandler {
-    /** Longest request. */
+    /** The maximum length of a request, in bytes. */
     int REQUEST_BYTES_MAX = 160 * 1024;
-    /** Longest answer. */
+    /** The maximum length of a reply, in bytes. */
     int REPLY_BYTES_MAX = 1024 * 1024;
 
-    /** Takes the answer. Any thread, once. */
+    /** Receives the reply to one request. Call it once, from any thread. */
     @FunctionalInterface
     interface Answer {
         /**
-         * Answer.
+         * Sends the reply.
          *
-         * @param payload at most {@link #REPLY_BYTES_MAX} bytes; not changed afterwards.
+         * @param payload at most {@link #REPLY_BYTES_MAX} bytes; must not be modified afterwards.
          */
         void complete(byte[] payload);
     }
 
     /**
-     * A client that proved who it is asks. On the Sequencer's thread: must neither block nor throw; what takes longer is done elsewhere and answered
-     * later.
+     * Called on the Sequencer's thread for each request of an authenticated client. It must not block or throw; run slow work on another thread.
      *
-     * @param buffer of the request; valid during the call.
-     * @param offset of its first byte.
-     * @param length in bytes.
-     * @param answer takes the answer, now or later.
+     * @param buffer holds the request; valid only during this call.
+     * @param answer receives the reply, during this call or later.
      */
     void onRequest(DirectBuffer buffer, int offset, int length, Answer answer);
 }

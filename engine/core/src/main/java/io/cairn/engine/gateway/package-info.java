@@ -1,4 +1,2 @@
-/**
- * The handler of {@code ClusterContext.adminHandler}. It stays in this package because that public method names it.
- */
+/** The handler type of {@code ClusterContext.adminHandler}. It must stay in this package because it appears in that public signature. */
 package io.cairn.engine.gateway;

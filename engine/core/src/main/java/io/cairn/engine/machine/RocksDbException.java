@@ -6,18 +6,15 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 
-/**
- * The embedded database failed. The message says at what, where and why.
- */
+/** Thrown if the embedded RocksDB fails. The message names the operation, the directory and the cause. */
 public final class RocksDbException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * With its cause.
+     * Creates an exception for a failed operation.
      *
-     * @param what  failed.
-     * @param dir   of the database.
-     * @param cause why.
+     * @param what a description of the operation.
+     * @param dir the database's directory.
      */
     public RocksDbException(final String what, final Path dir, final Exception cause) {
         super(what + ": the database in " + dir + " failed: " + reason(dir, cause), cause);

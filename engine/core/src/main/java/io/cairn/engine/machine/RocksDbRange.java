@@ -7,14 +7,12 @@ import org.rocksdb.RocksIterator;
 
 import java.util.Arrays;
 
-/**
- * Walks the keys that a {@link ScanRange} admits with an iterator of RocksDB, whose order is that of unsigned bytes too.
- */
+/** Applies a {@link ScanRange} to a RocksDB iterator. Both order keys as unsigned bytes. */
 final class RocksDbRange {
     private RocksDbRange() {
     }
 
-    /** Puts the iterator at the first key from which the walk must look, which the range need not admit. */
+    /** Positions the iterator at the first candidate key, which may itself be outside the range. */
     static void seek(final RocksIterator iterator, final ScanRange range) {
         if (!range.isReverse()) {
             iterator.seek(highest(highest(range.from(), range.prefix()), range.startAfter()).toArray());
@@ -42,7 +40,7 @@ final class RocksDbRange {
         }
     }
 
-    /** Whether the walk is past the last key that the range admits. */
+    /** Returns true if the key is past the end of the range in the direction of the scan. */
     static boolean isBehind(final DirectBuffer key, final ScanRange range) {
         if (range.isReverse()) {
             return order(key, range.from()) < 0 || order(key, range.prefix()) < 0;
@@ -73,7 +71,7 @@ final class RocksDbRange {
         return a.compareTo(b) >= 0 ? a : b;
     }
 
-    /** The least key after every key with the prefix; empty where there is none. */
+    /** Returns the smallest key that is greater than all keys with the prefix; empty if there is none. */
     private static byte[] prefixEnd(final Bytes prefix) {
         final byte[] bytes = prefix.toArray();
         int length = bytes.length;

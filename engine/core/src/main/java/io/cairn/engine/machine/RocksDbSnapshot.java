@@ -9,9 +9,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * A checkpoint on its way into a snapshot: its files are handed over as they are. Owner: the Snapshotter.
- */
+/** Adds the files of a RocksDB checkpoint to a snapshot, unchanged. Used only by the Snapshotter. */
 final class RocksDbSnapshot implements MachineSnapshot {
     private final Path checkpoint;
 

@@ -28,24 +28,23 @@ import java.nio.file.Path;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * A key-value machine that keeps its state in an embedded RocksDB: put, delete, get and scan of the default table, by the same commands and queries
- * as the built-in machine, without a time to live. Needs {@code org.rocksdb:rocksdbjni} on the class path.
+ * A key-value state machine that stores its state in an embedded RocksDB. It supports put, delete, get and scan on the default table, with the
+ * encoding of the built-in machine but without time to live. Needs {@code org.rocksdb:rocksdbjni} on the class path.
  *
- * <p>The database is scratch. Its own log is off, since Cairn's log is the log; what it has flushed when the process ends may lie ahead of what the
- * log has kept, and the replies of entries that it would skip would be missing from the session table. So a start begins from the snapshot's
- * checkpoint, opened over hard links, and applies every entry behind it, exactly once: the checkpoint carries the index it was taken at, and an
- * entry at or below it is refused.
+ * <p>RocksDB's own write-ahead log is disabled, and the live database is discarded on restart. Its flushed data may be ahead of Cairn's log, and
+ * skipping those entries would leave their replies missing from the session table. So each start opens the snapshot's checkpoint through hard links,
+ * and applies every later entry exactly once. The checkpoint records its index, and an entry at or below that index is rejected.
  *
- * <p>A snapshot is a checkpoint: hard links to files that never change, after the newest writes were flushed into one more. That flush is the only
- * work on the Applier, and {@link RocksDbStore#WRITE_BUFFER_BYTES} bounds it whatever the size of the state.
+ * <p>A snapshot is a RocksDB checkpoint: a memtable flush, followed by hard links to the immutable files. Only the flush delays the Applier, and
+ * {@link RocksDbStore#WRITE_BUFFER_BYTES} bounds it regardless of the size of the state.
  *
- * <p>Owner: the Applier, but for {@link #validate}, which belongs to the admitting thread. Errors: {@link RocksDbException} when the database fails,
+ * <p>The Applier owns this object, except that the admitting thread calls {@link #validate}. A database failure throws {@link RocksDbException},
  * which stops the node.
  */
 public final class RocksDbStateMachine implements StateMachine {
-    /** Name to give to {@code EngineContext.stateMachine}. */
+    /** The name to pass to {@code EngineContext.stateMachine}. */
     public static final String NAME = "rocksdb";
-    /** Refused before it was logged: a command that this machine does not know, or a time to live. */
+    /** The status of an unsupported command, or of a put with a time to live. Such a command is rejected before it is logged. */
     public static final int UNSUPPORTED = ApplyStatus.USER_ERROR_FIRST;
 
     private final RocksDbStore store;
@@ -58,10 +57,10 @@ public final class RocksDbStateMachine implements StateMachine {
     private long appliedIndex;
 
     /**
-     * Over a directory of its own: {@link #open} refuses one that holds other files, such as an existing database. On the file system of the
-     * snapshots, checkpoints cost no copying.
+     * Creates a machine with a dedicated directory. {@link #open} refuses a directory that holds other files, such as an existing database. Put it on
+     * the same file system as the snapshots, so that checkpoints are linked instead of copied.
      *
-     * @param dir for the database; made if missing.
+     * @param dir the directory for the database; created if missing.
      */
     public RocksDbStateMachine(final Path dir) {
         store = new RocksDbStore(dir);
@@ -122,7 +121,7 @@ public final class RocksDbStateMachine implements StateMachine {
         appliedIndex = entry.index();
     }
 
-    /** @return index of the last entry in the state. */
+    /** Returns the index of the last applied entry. */
     public long appliedIndex() {
         return appliedIndex;
     }
@@ -221,7 +220,7 @@ public final class RocksDbStateMachine implements StateMachine {
         return store.checkpoint(appliedIndex);
     }
 
-    /** All of it is in the database. */
+    /** Returns 0, because this machine uses none of Cairn's pages. */
     @Override
     public int pagesBound(final DirectBuffer command, final int offset, final int length) {
         return 0;

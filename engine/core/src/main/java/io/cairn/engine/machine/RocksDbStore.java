@@ -25,22 +25,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The database of a {@link RocksDbStateMachine} on disk: {@code live-<n>}, the state, and {@code checkpoint-<index>} directories until they are in a
- * snapshot. Owner: the Applier; a checkpoint is the Snapshotter's.
+ * Manages the directories of a {@link RocksDbStateMachine}: {@code live-<n>} holds the database, and {@code checkpoint-<index>} holds a checkpoint
+ * until it is part of a snapshot. The Applier owns this object; the Snapshotter owns a checkpoint once it is taken.
  */
 final class RocksDbStore implements AutoCloseable {
-    /** Writes that are in memory only: what taking a checkpoint has to flush at most. */
+    /** The size of a memtable, which bounds the data that a checkpoint must flush. */
     static final long WRITE_BUFFER_BYTES = 8 << 20;
 
     private static final String LIVE = "live-";
-    /** Databases of this process: while a snapshot of another member is installed there are two in one directory. */
+    /** The databases open in this process. A directory has two while a peer's snapshot is being installed. */
     private static final Set<Path> IN_USE = ConcurrentHashMap.newKeySet();
     private static final String CHECKPOINT = "checkpoint-";
     private static final Pattern LIVE_NAME = Pattern.compile(LIVE + "\\d+");
-    /** RocksDB builds a checkpoint under the suffix. */
+    /** RocksDB builds a checkpoint in a directory with the suffix {@code .tmp}. */
     private static final Pattern CHECKPOINT_NAME = Pattern.compile(CHECKPOINT + "\\d+(\\.tmp)?");
     private static final String TABLE_SUFFIX = ".sst";
-    /** File of a checkpoint that holds the index it was taken at. */
+    /** The file in a checkpoint that records its log index. */
     private static final String INDEX_FILE = "applied-index";
 
     static {
@@ -62,7 +62,7 @@ final class RocksDbStore implements AutoCloseable {
         return dir;
     }
 
-    /** @throws RocksDbException unless the directory is new, empty, or was left by a machine that no longer runs. */
+    /** @throws RocksDbException unless the directory is missing, empty, or was left by a machine that is no longer running. */
     void checkDirectory() {
         try {
             final List<Path> children = Files.isDirectory(dir) ? children() : List.of();
@@ -83,7 +83,7 @@ final class RocksDbStore implements AutoCloseable {
         }
     }
 
-    /** Without hidden files and what the file system keeps there. */
+    /** Lists the directory, ignoring hidden files and {@code lost+found}. */
     private List<Path> children() throws IOException {
         try (Stream<Path> children = Files.list(dir)) {
             return children.filter(child -> !child.getFileName().toString().startsWith(".") && !child.endsWith("lost+found")).sorted().toList();
@@ -103,12 +103,7 @@ final class RocksDbStore implements AutoCloseable {
         }
     }
 
-    /**
-     * Begins from a snapshot, or from nothing, whatever an earlier machine left.
-     *
-     * @param source of the snapshot.
-     * @return index the state is as of.
-     */
+    /** Opens a new database from the snapshot, which may be empty, and discards any earlier one. Returns the snapshot's log index, or 0. */
     long restore(final SnapshotSource source) {
         try {
             closeDatabase();
@@ -125,10 +120,11 @@ final class RocksDbStore implements AutoCloseable {
         }
     }
 
-    /** A directory for the database; what an earlier process or a closed machine left goes. */
+    /** Deletes the directories left by an earlier process or a closed machine, and creates one for the new database. */
     private Path newLive() throws IOException {
         Files.createDirectories(dir);
-        // Checkpoints sort first, so a crash here leaves a database by which the directory is recognized, or nothing.
+        // Checkpoints sort first and are deleted first. A crash therefore leaves either a database, which identifies the directory as ours, or
+        // nothing.
         for (final Path child : children()) {
             if ((isNamed(child, CHECKPOINT_NAME) || isNamed(child, LIVE_NAME)) && !IN_USE.contains(child.toAbsolutePath())) {
                 FileTrees.delete(child);
@@ -141,14 +137,14 @@ final class RocksDbStore implements AutoCloseable {
         return Files.createDirectories(dir.resolve(LIVE + number));
     }
 
-    /** Tables never change and are linked, where the file system can; the rest is written to by whoever opens it, and copied. */
+    /** Hard-links an immutable SST file if the file system allows. Copies all other files, because RocksDB modifies them. */
     private static void place(final Path source, final Path target) throws IOException {
         if (source.toString().endsWith(TABLE_SUFFIX)) {
             try {
                 Files.createLink(target, source);
                 return;
             } catch (final IOException | UnsupportedOperationException ex) {
-                // Another file system: copied below.
+                // The link failed, probably across file systems, so fall back to a copy.
                 Files.deleteIfExists(target);
             }
         }
@@ -172,10 +168,9 @@ final class RocksDbStore implements AutoCloseable {
     }
 
     /**
-     * Takes a checkpoint of the state as it is.
+     * Takes a checkpoint of the current state, for the Snapshotter to write.
      *
-     * @param index the state is as of.
-     * @return what the Snapshotter writes.
+     * @param index the index of the last applied entry.
      */
     MachineSnapshot checkpoint(final long index) {
         final Path target = dir.resolve(CHECKPOINT + index);
@@ -212,7 +207,7 @@ final class RocksDbStore implements AutoCloseable {
         try {
             Files.createLink(target, source);
         } catch (final IOException | UnsupportedOperationException ex) {
-            // Another file system than that of the snapshots: the bytes have to move.
+            // The link failed, probably across file systems, so fall back to a copy.
             Files.copy(source, target);
         }
     }

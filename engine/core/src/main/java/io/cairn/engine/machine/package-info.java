@@ -1,4 +1,2 @@
-/**
- * State machines that bring storage of their own.
- */
+/** State machines that keep their state in an external storage engine. */
 package io.cairn.engine.machine;

@@ -9,8 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Digests by index, as somebody wrote them down: the lines and the JSON of {@code cairn wal replay}, {@code cairn kv digest}, {@code cairn cluster
- * digest} and {@code cairn cluster status}. Everything else in a text is passed over.
+ * Extracts indices and digests from the text or JSON output of {@code cairn wal replay}, {@code cairn kv digest}, {@code cairn cluster digest} and
+ * {@code cairn cluster status}. Other text is ignored.
  */
 public final class DigestList {
     private static final Pattern LINE = Pattern.compile("\\bindex=(\\d+)\\b[^\\n]*?\\bdigest=([0-9a-f]{16})\\b");
@@ -21,9 +21,9 @@ public final class DigestList {
     }
 
     /**
-     * @param text to read.
-     * @return digest by index; empty where the text has none.
-     * @throws EngineException when it has two digests of one index.
+     * Returns the digests in the text by index; empty if there are none.
+     *
+     * @throws EngineException if the text has two different digests for one index.
      */
     public static NavigableMap<Long, Long> of(final String text) {
         final NavigableMap<Long, Long> digests = new TreeMap<>();

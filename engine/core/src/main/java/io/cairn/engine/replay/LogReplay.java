@@ -35,21 +35,20 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * A stored log, applied once more: a snapshot is restored, or nothing, and every entry behind it goes through a state machine as it does in a running
- * node, sessions and expiry included. The digest of the state can be asked for at any entry. Two machines that make the same of a log have the same
- * digests; so has one machine that is deterministic, each time.
+ * Replays a stored log offline. It starts from a snapshot or an empty state, and applies each later entry as a running node would, including sessions
+ * and expiry. The digest of the state is available after any entry. Use it to check that a state machine is deterministic, or that two
+ * implementations agree.
  *
- * <p>The directory is only read: no lock is taken and no byte is written, and a directory that a live process has open is refused.
+ * <p>The replay only reads the directory, and takes no lock. It refuses a directory that a running process has open.
  *
- * <p>Which entries were committed: all that a single node has in its log, since it commits what it has. A member of a cluster does not store how far
- * its cluster had committed: known is only what a snapshot covers ({@link #committedIndex()}); what lies behind may in rare cases be replaced by
- * other entries once the member is started.
+ * <p>A single node commits every entry in its log. A cluster member does not store its commit index, so only the entries covered by a snapshot are
+ * known to be committed ({@link #committedIndex()}). In rare cases, later entries are replaced when the member restarts.
  *
- * <p>One thread; another one may close it. After that it can still be asked how far it came, but not for more. Errors: {@link EngineException} and
- * those of log and snapshots, with one line each.
+ * <p>Use it from one thread; any thread may close it. The position remains available after closing. Errors are reported as {@link EngineException},
+ * or as the exceptions of the log and snapshots.
  */
 public final class LogReplay implements AutoCloseable {
-    /** As {@code EngineContext} names the machine that is built in. */
+    /** The name that {@code EngineContext} gives the built-in state machine. */
     private static final String KEY_VALUE = "key-value";
 
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
@@ -80,12 +79,7 @@ public final class LogReplay implements AutoCloseable {
         to = context.to();
     }
 
-    /**
-     * Restores the start.
-     *
-     * @param context what to replay.
-     * @return stands behind the start.
-     */
+    /** Opens the directory and loads the starting state. The replay is positioned before the first entry to apply. */
     public static LogReplay open(final LogReplayContext context) {
         final LogReplay replay = new LogReplay(context);
         try {
@@ -156,7 +150,7 @@ public final class LogReplay implements AutoCloseable {
         return KeyValueStateMachine::new;
     }
 
-    /** The longest key, and so what the machine refuses, depends on it. */
+    /** Uses the snapshots' page size if there is one, because the page size determines the maximum key length, and so which commands are rejected. */
     private int pageSize(final EffectiveConfiguration configuration) {
         return archive.list().isEmpty() ? (int)configuration.sizeBytes(ConfigKeys.STATE_PAGE_SIZE) : archive.list().get(0).pages().pageSize();
     }
@@ -195,8 +189,8 @@ public final class LogReplay implements AutoCloseable {
     /**
      * Applies the next entry.
      *
-     * @return false at the end.
-     * @throws EngineException when the machine throws.
+     * @return false if there are no more entries.
+     * @throws EngineException if the state machine throws.
      */
     public synchronized boolean next() {
         checkOpen();
@@ -221,7 +215,7 @@ public final class LogReplay implements AutoCloseable {
         return true;
     }
 
-    /** @return digest of the state behind {@link #index()}. */
+    /** Returns the digest of the state as of {@link #index()}. */
     public synchronized long digest() {
         checkOpen();
         try {
@@ -231,68 +225,68 @@ public final class LogReplay implements AutoCloseable {
         }
     }
 
-    /** Whoever opened the directory meanwhile may have changed what was read: every record is verified, but the log may have moved on. */
+    /** Throws if a process has opened the directory since the replay began. Every record is verified, but that process may have changed the log. */
     public void checkStillUnused() {
         checkUnused();
     }
 
-    /** @return last entry applied. */
+    /** Returns the index of the last applied entry. */
     public long index() {
         return applied;
     }
 
-    /** @return its term. */
+    /** Returns the term of the last applied entry. */
     public long term() {
         return term;
     }
 
-    /** @return commands applied so far. */
+    /** Returns the number of commands applied so far. */
     public long commandCount() {
         return commandCount;
     }
 
-    /** @return the snapshot it started from, or null. */
+    /** Returns the snapshot that the replay started from, or null if it started from an empty state. */
     public SnapshotManifest start() {
         return start;
     }
 
-    /** @return damage that was found in snapshots on the way. */
+    /** Returns the damage found in snapshots so far. */
     public List<SnapshotFinding> findings() {
         return archive.findings();
     }
 
-    /** @return name of the machine that the directory belongs to. */
+    /** Returns the name of the state machine that the directory belongs to. */
     public String machineName() {
         return machineName;
     }
 
-    /** @return lowest entry in the log. */
+    /** Returns the index of the first entry in the log. */
     public long firstIndex() {
         return reader.firstIndex();
     }
 
-    /** @return highest entry known to have been forced. */
+    /** Returns the durable index: the highest index known to have been fsynced. */
     public long floor() {
         return reader.floor();
     }
 
-    /** @return true where the log was closed in order. */
+    /** Returns true if the log was closed cleanly. */
     public boolean isClosedInOrder() {
         return reader.isClosedInOrder();
     }
 
-    /** @return true for the directory of a member of a cluster. */
+    /** Returns true if the directory belongs to a cluster member. */
     public boolean isMember() {
         return storageIo.exists(dataDirectory.resolve(BootstrapFile.FILE_NAME));
     }
 
-    /** @return last entry known to be committed; {@link Long#MAX_VALUE} for a single node, which commits all it has. */
+    /** Returns the last index known to be committed; {@link Long#MAX_VALUE} for a single node, which commits its entire log. */
     public long committedIndex() {
         final List<SnapshotManifest> snapshots = archive.list();
         return !isMember() ? Long.MAX_VALUE : snapshots.isEmpty() ? 0 : snapshots.get(snapshots.size() - 1).index();
     }
 
-    /** @return why there is no entry behind the last; empty at the end of the log; null where it was not reached. */
+    /** Returns why reading stopped: an empty string at the normal end of the log, or null if the end has not been reached. */
     public String end() {
         return reader.end();
     }

@@ -11,16 +11,15 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * What is replayed, from where, and through which machine. Set what differs from the defaults, then hand it to {@link LogReplay#open}.
- *
- * <p>Owner: the thread that replays.
+ * Settings for a {@link LogReplay}: the directory, the range of entries and the state machine. Set what differs from the defaults, then pass the
+ * context to {@link LogReplay#open}. Not thread-safe.
  */
 public final class LogReplayContext {
-    /** Start at: the oldest snapshot that the log continues, or empty where the log begins at entry 1. As much of the log as there is. */
+    /** Replays as much as possible: from an empty state if the log begins at entry 1, otherwise from the oldest snapshot that the log continues. */
     public static final long FROM_EARLIEST = -1;
-    /** Start at: the newest snapshot that is whole. */
+    /** Starts from the newest intact snapshot. */
     public static final long FROM_LATEST = -2;
-    /** Start at: no snapshot; the log must begin at entry 1. */
+    /** Starts from an empty state. The log must begin at entry 1. */
     public static final long FROM_NOTHING = 0;
 
     private Path dataDirectory;
@@ -30,14 +29,11 @@ public final class LogReplayContext {
     private long from = FROM_EARLIEST;
     private long to = Long.MAX_VALUE;
 
-    /** The defaults: the machine that is built in, the whole log. */
+    /** Creates a context that replays the entire log through the built-in state machine. */
     public LogReplayContext() {
     }
 
-    /**
-     * @param value a data directory that no process has open, or a copy of one.
-     * @return this.
-     */
+    /** Sets the data directory, or a copy of one. No process may have it open. */
     public LogReplayContext dataDirectory(final Path value) {
         dataDirectory = value;
         return this;
@@ -50,10 +46,7 @@ public final class LogReplayContext {
         return dataDirectory;
     }
 
-    /**
-     * @param value where log and snapshots are, the size of pages and of answers, as the node has them; by default the default profile's.
-     * @return this.
-     */
+    /** Sets the node's configuration, which gives the log and snapshot directories and the page and reply sizes. Defaults to the default profile. */
     public LogReplayContext configuration(final EffectiveConfiguration value) {
         configuration = value;
         return this;
@@ -63,10 +56,7 @@ public final class LogReplayContext {
         return configuration == null ? EffectiveConfiguration.builder().conclude() : configuration;
     }
 
-    /**
-     * @param supplier makes the machine; by default the key-value machine, for a directory of that machine only.
-     * @return this.
-     */
+    /** Sets the state machine. Required unless the directory belongs to the built-in key-value machine. */
     public LogReplayContext stateMachine(final Supplier<StateMachine> supplier) {
         stateMachine = Objects.requireNonNull(supplier, "supplier");
         return this;
@@ -76,10 +66,7 @@ public final class LogReplayContext {
         return stateMachine;
     }
 
-    /**
-     * @param value another way to the file system, for tests.
-     * @return this.
-     */
+    /** Replaces file system access, for tests. */
     public LogReplayContext storageIo(final StorageIo value) {
         storageIo = value;
         return this;
@@ -90,8 +77,8 @@ public final class LogReplayContext {
     }
 
     /**
-     * @param value {@link #FROM_EARLIEST}, {@link #FROM_LATEST}, {@link #FROM_NOTHING}, or an index: the newest whole snapshot at or below it.
-     * @return this.
+     * Sets the starting point: {@link #FROM_EARLIEST}, {@link #FROM_LATEST}, {@link #FROM_NOTHING}, or an index, which selects the newest intact
+     * snapshot at or below it.
      */
     public LogReplayContext from(final long value) {
         from = value;
@@ -102,10 +89,7 @@ public final class LogReplayContext {
         return from;
     }
 
-    /**
-     * @param index last entry to apply.
-     * @return this.
-     */
+    /** Sets the index of the last entry to apply. */
     public LogReplayContext to(final long index) {
         to = index;
         return this;

@@ -14,15 +14,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/**
- * Where a replay starts: from one of the snapshots, or from nothing. One thread.
- */
+/** Selects and loads the snapshot that a replay starts from. Not thread-safe. */
 final class ReplayStart {
     private final SnapshotArchive archive;
     private final Path walDirectory;
     private final long firstIndex;
 
-    /** @param walDirectory for messages. */
+    /** @param walDirectory used only in error messages. */
     ReplayStart(final SnapshotArchive archive, final Path walDirectory, final long firstIndex) {
         this.archive = archive;
         this.walDirectory = walDirectory;
@@ -34,9 +32,10 @@ final class ReplayStart {
     }
 
     /**
-     * @param from as in {@link LogReplayContext#from}.
-     * @param to   last entry that is to be applied.
-     * @return the state, or null where the replay starts from nothing.
+     * Returns the starting snapshot, or null to start from an empty state.
+     *
+     * @param from the starting point, as in {@link LogReplayContext#from}.
+     * @param to the index of the last entry to apply.
      */
     LoadedSnapshot load(final long from, final long to) {
         final boolean isFromNothing = from == LogReplayContext.FROM_NOTHING || from == LogReplayContext.FROM_EARLIEST && firstIndex == 1;
@@ -61,7 +60,7 @@ final class ReplayStart {
         return null;
     }
 
-    /** Those that the log continues, in the order in which they are tried. */
+    /** Returns the snapshots that the log continues without a gap, in the order to try them. */
     private List<SnapshotManifest> candidates(final long from, final long indexMax) {
         final List<SnapshotManifest> candidates = new ArrayList<>(archive.list());
         candidates.removeIf(manifest -> manifest.index() < firstIndex - 1 || manifest.index() > indexMax);

@@ -21,28 +21,29 @@ import java.nio.file.Path;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
- * One number for the state of any machine. What is in the tables counts by its content: for a state in the key-value machine's form as
- * {@link StateDigest} has it, so that it equals what a node says of itself; for other machines byte by byte. What a machine keeps elsewhere counts as
- * the bytes that its snapshot writes, file by file: a machine that writes equal states in different bytes has no digest.
+ * Computes a digest of any state machine's state. Tables are hashed by content: with {@link StateDigest} for the key-value machine, so that the
+ * result matches a running node's, and byte by byte for other machines. State outside the tables is hashed from the files that the machine's snapshot
+ * writes, so the machine must serialize equal states to equal bytes.
  *
- * <p>One thread, between two entries.
+ * <p>Use it from one thread, between entries.
  */
 public final class StateSum {
     private final boolean isKeyValueForm;
 
     /**
-     * @param isKeyValueForm whether values in tables are as the key-value machine stores them.
+     * Creates a digester.
+     *
+     * @param isKeyValueForm true if the tables store values in the key-value machine's format.
      */
     public StateSum(final boolean isKeyValueForm) {
         this.isKeyValueForm = isKeyValueForm;
     }
 
     /**
-     * @param views       of the state; it is frozen.
-     * @param machine     of the state.
-     * @param index       of the last entry applied.
-     * @param timestampMs its log time.
-     * @return the digest.
+     * Freezes the state and returns its digest.
+     *
+     * @param index the index of the last applied entry.
+     * @param timestampMs the log time of that entry.
      */
     public long of(final ReadViews views, final StateMachine machine, final long index, final long timestampMs) {
         views.freeze(index, timestampMs);
@@ -53,12 +54,7 @@ public final class StateSum {
         return machine instanceof KeyValueStateMachine ? tables : tables + ofFiles(machine);
     }
 
-    /**
-     * What a machine keeps outside of the tables.
-     *
-     * @param machine between two entries.
-     * @return its digest; 0 where all is in the tables.
-     */
+    /** Returns the digest of the state that a machine keeps outside the tables; 0 if there is none. Call between entries. */
     public static long ofFiles(final StateMachine machine) {
         try (MachineSnapshot snapshot = machine.snapshot()) {
             return snapshot.inTables() ? 0 : filesOf(snapshot);
@@ -86,7 +82,7 @@ public final class StateSum {
         }
     }
 
-    /** Takes a machine's files and keeps a hash of each; their order does not count. */
+    /** Hashes each file of a machine's snapshot and adds up the hashes, so that the order of the files does not matter. */
     private static final class Sink implements SnapshotSink {
         private final Path[] scratch;
         private final ContentHash hash = new ContentHash();

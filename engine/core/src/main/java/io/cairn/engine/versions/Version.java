@@ -2,32 +2,27 @@ package io.cairn.engine.versions;
 
 import org.agrona.DirectBuffer;
 
-/**
- * The state of one moment, wherever it is held. One thread.
- */
+/** A pinned, read-only version of the state, held by this process or by a cluster member. Not thread-safe. */
 public interface Version extends AutoCloseable {
     /**
-     * An answer of the state machine.
+     * A reply of the state machine.
      *
-     * @param body valid until the next query.
+     * @param body the reply's bytes; valid until the next query.
      */
     record Answer(int status, DirectBuffer body) {
     }
 
-    /** Makes them. Any thread. */
+    /** Pins versions. Thread-safe. */
     @FunctionalInterface
     interface Source {
-        /**
-         * @param leastIndex that it must include.
-         * @return the newest state; closed by whoever asked.
-         */
+        /** Pins the newest state, which must include the entry at {@code leastIndex}. The caller must close it. */
         Version open(long leastIndex);
     }
 
-    /** @return last entry that it includes. */
+    /** Returns the index of the last entry that this version includes. */
     long index();
 
-    /** Ask it. */
+    /** Runs an encoded query against this version. */
     Answer query(byte[] query);
 
     @Override

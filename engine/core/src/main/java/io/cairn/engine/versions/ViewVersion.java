@@ -6,11 +6,11 @@ import io.cairn.fsm.ReadView;
 import io.cairn.fsm.Reply;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** A version that is held by pinned pages of this process. */
+/** A {@link Version} backed by a read view in this process. */
 public final class ViewVersion implements Version {
     private static final int LENGTH_FIRST = 2 << 10;
     private static final int LENGTH_USUAL = 256 << 10;
-    /** One row of the longest value and key. */
+    /** The largest reply buffer, which fits one row with the longest key and value. */
     private static final int LENGTH_MAX = Limits.VALUE_BYTES_CAP + Limits.KEY_BYTES_MAX + (16 << 10);
 
     private final ReadView view;
@@ -18,17 +18,14 @@ public final class ViewVersion implements Version {
     private UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private int nextLength = LENGTH_USUAL;
 
-    /**
-     * @param view closed with this.
-     */
+    /** Creates a version that owns and closes the view. */
     public ViewVersion(final ReadView view) {
         this.view = view;
     }
 
     /**
-     * For a reader in this process, where another query is cheap: answers start short and grow, so that an open iterator takes little memory.
-     *
-     * @param view closed with the version.
+     * Creates a version that owns the view, for a reader in this process. Queries are cheap there, so the reply buffer starts small and grows, which
+     * keeps open iterators small.
      */
     public static ViewVersion local(final ReadView view) {
         final ViewVersion version = new ViewVersion(view);
