@@ -8,7 +8,7 @@ public enum DriverMode {
     SHARED,
     /** An embedded driver with separate conductor, sender and receiver threads. */
     DEDICATED,
-    /** An external driver that is already running in {@code cluster.aeron.dir}. */
+    /** An external driver that is already running in the directory given to {@code ClusterContext.aeronDirectory}. */
     EXTERNAL,
     /** An embedded driver whose threading {@link ThreadChoice} selects from the number of cores. */
     AUTO
