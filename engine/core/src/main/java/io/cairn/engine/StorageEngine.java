@@ -30,7 +30,6 @@ import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
-import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.HeapWait;
 import io.cairn.engine.pipeline.link.PipelinePositions;
@@ -626,10 +625,6 @@ public final class StorageEngine implements AutoCloseable {
 
     Pipeline pipeline() {
         return pipeline;
-    }
-
-    ClientRegistry clients() {
-        return pipeline.clients();
     }
 
     PipelinePositions positions() {

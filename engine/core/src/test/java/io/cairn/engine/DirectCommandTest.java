@@ -134,8 +134,8 @@ final class DirectCommandTest {
             store.put(COUNTER, COUNTER);
             final Thread caller = Thread.currentThread();
             final AtomicInteger failures = new AtomicInteger();
-            final ClientChannel other = engine.clients().register(1);
-            new ReplyPublisher(engine.clients()).refuse(other.id(), 0, ReplyStatus.CLOSED);
+            final ClientChannel other = engine.pipeline().clients().register(1);
+            new ReplyPublisher(engine.pipeline().clients()).refuse(other.id(), 0, ReplyStatus.CLOSED);
             other.listener(() -> {
                 if (Thread.currentThread() == caller && isInDirectCommand() && failures.incrementAndGet() % 2 == 1) {
                     throw new OutOfMemoryError("injected");

@@ -22,7 +22,7 @@ public final class EmbeddedMachineClient implements MachineClient {
      * @param isInvoker true if waiting callers must drive the engine.
      */
     public EmbeddedMachineClient(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker) {
-        this(StoreGroup.alone(client, sessionTimeoutNs, isInvoker, null));
+        this(StoreGroup.single(client, sessionTimeoutNs, isInvoker, null).join());
     }
 
     EmbeddedMachineClient(final StoreCalls calls) {

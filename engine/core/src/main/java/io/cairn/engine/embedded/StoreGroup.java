@@ -81,11 +81,6 @@ public final class StoreGroup implements AutoCloseable {
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
-    /** Creates a group for a single store that owns the client, and joins it. */
-    static StoreCalls alone(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
-        return single(client, sessionTimeoutNs, isInvoker, versions).join();
-    }
-
     /** Creates a group for a single store that owns the client. The store must then call {@link #join}. */
     static StoreGroup single(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
         return new StoreGroup(Kind.SINGLE, () -> client, sessionTimeoutNs, isInvoker, true, null, versions);
