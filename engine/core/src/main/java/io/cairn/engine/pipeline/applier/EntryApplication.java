@@ -34,10 +34,6 @@ public final class EntryApplication {
     private long duplicateCount;
     private boolean tookEffect;
 
-    /** Over no state yet. */
-    public EntryApplication() {
-    }
-
     /**
      * @param appliedMachine  that commands go to from now on.
      * @param appliedSessions that they belong to.

@@ -17,11 +17,6 @@ public final class BlockedCallers {
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean isDeferred;
 
-    /** None yet. */
-    public BlockedCallers() {
-        // Callers count themselves.
-    }
-
     /** A caller begins to wait for its command. */
     public void enter() {
         count.incrementAndGet();

@@ -32,11 +32,6 @@ public final class CombinerLock {
     /** Of the engine's thread. */
     private long seenCount;
 
-    /** Free. */
-    public CombinerLock() {
-        // Nobody drives yet.
-    }
-
     /** @return false while another thread drives, this one does already, or nobody may any more. */
     public boolean take() {
         return driver == null && DRIVER.compareAndSet(this, (Thread)null, Thread.currentThread());

@@ -41,9 +41,6 @@ public final class DigestMailbox {
     private record Waiting(long index, Consumer<Result> answer) {
     }
 
-    public DigestMailbox() {
-    }
-
     /** Applier: is there room for another? */
     public synchronized boolean takes() {
         return !isClosed && due.size() < VIEWS_MAX;

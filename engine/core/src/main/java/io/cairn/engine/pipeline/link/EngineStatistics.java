@@ -8,9 +8,6 @@ import io.cairn.snapshot.plan.Reason;
  * and must neither block nor allocate.
  */
 public interface EngineStatistics {
-    /** Reports nothing. */
-    EngineStatistics NONE = new None();
-
     /**
      * Syncer: a group was forced.
      *
@@ -89,35 +86,5 @@ public interface EngineStatistics {
         SNAPSHOTTER,
         /** Prepares segments. */
         ALLOCATOR
-    }
-
-    /** Reports nothing. */
-    final class None implements EngineStatistics {
-        private None() {
-        }
-
-        @Override
-        public void onForce(final long durationNs, final int entries) {
-        }
-
-        @Override
-        public void onSnapshotBegun(final Reason reason) {
-        }
-
-        @Override
-        public void onSnapshot(final long durationNs, final SnapshotManifest manifest, final long diskBytes) {
-        }
-
-        @Override
-        public void onSnapshotFailure(final Throwable cause) {
-        }
-
-        @Override
-        public void onDamage(final Throwable finding) {
-        }
-
-        @Override
-        public void onDutyCycleMax(final AgentRole role, final long durationNs) {
-        }
     }
 }

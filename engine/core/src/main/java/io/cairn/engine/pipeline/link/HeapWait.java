@@ -15,11 +15,6 @@ public final class HeapWait {
     /** Volatile, so that the compiler keeps the allocation. */
     private volatile byte[] probe;
 
-    /** Loads the class. */
-    public HeapWait() {
-        // Nothing is allocated until a wait.
-    }
-
     /** Returns once the heap has room, or after five seconds. */
     public void await() {
         final long startNs = System.nanoTime();

@@ -101,7 +101,4 @@ public final class PipelineCounts {
 
     /** One small batch in so many is timed, and each that has so many entries. */
     public static final int APPLY_SAMPLE = 64;
-
-    public PipelineCounts() {
-    }
 }
