@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline;
 
 import io.cairn.engine.pipeline.applier.ApplierAgent;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
+import io.cairn.engine.pipeline.syncer.SyncerAgent;
 import org.agrona.concurrent.Agent;
 
 /**
@@ -12,28 +13,26 @@ final class CombinedAgents implements Agent {
     private final String roleName;
     private final SequencerAgent sequencer;
     private final ApplierAgent applier;
-    private final Agent[] between;
+    private final SyncerAgent syncer;
 
     /**
      * @param roleName  of the thread.
      * @param sequencer first.
      * @param applier   last.
-     * @param between   the Syncer, or nothing where that has a thread of its own.
+     * @param syncer    the Syncer, or null where that has a thread of its own.
      */
-    CombinedAgents(final String roleName, final SequencerAgent sequencer, final ApplierAgent applier, final Agent... between) {
+    CombinedAgents(final String roleName, final SequencerAgent sequencer, final ApplierAgent applier, final SyncerAgent syncer) {
         this.roleName = roleName;
         this.sequencer = sequencer;
         this.applier = applier;
-        this.between = between;
+        this.syncer = syncer;
     }
 
     @Override
-    public int doWork() throws Exception {
+    public int doWork() {
         int work = sequencer.doWork();
-        if (between.length > 0) {
-            for (final Agent agent : between) {
-                work += agent.doWork();
-            }
+        if (syncer != null) {
+            work += syncer.doWork();
             work += sequencer.advanceCommit();
         }
         final int applied = applier.doWork();
@@ -41,18 +40,8 @@ final class CombinedAgents implements Agent {
     }
 
     @Override
-    public void onStart() {
-        for (final Agent agent : between) {
-            agent.onStart();
-        }
-    }
-
-    @Override
     public void onClose() {
         sequencer.onClose();
-        for (final Agent agent : between) {
-            agent.onClose();
-        }
     }
 
     @Override

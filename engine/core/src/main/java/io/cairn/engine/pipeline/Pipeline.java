@@ -7,7 +7,6 @@ import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.cluster.replication.MemberCore;
 import io.cairn.engine.cluster.replication.MemberSettings;
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.node.storage.NodeSettings;
@@ -79,7 +78,6 @@ public final class Pipeline implements AutoCloseable {
     private final ApplierRequests applierRequests;
     private final SnapshotterAgent snapshotter;
     private final SequencerAgent sequencer;
-    private final AgentThreads threads;
     /** What the application's thread runs, null where the engine has threads for everything. */
     private final FailStopAgent invoked;
     /** What callers run while they wait, null where they only wait. */
@@ -111,17 +109,17 @@ public final class Pipeline implements AutoCloseable {
         nanoClock = settings.nanoClock();
         reports = new AgentReports(new PipelineCounts(), statistics, failure);
         threading = new Threading(settings, member.transport(), reports);
-        sequencerWakeup = threading.sequencerWakeup();
-        combinerLock = threading.combinerLock();
+        sequencerWakeup = threading.sequencerWakeup;
+        combinerLock = threading.combinerLock;
         final MemberCore core = MemberCore.start(member, storage, nanoClock.nanoTime());
         path = newPath(settings.hooks().pendingCommandsMax(PENDING_MAX));
-        applierRequests = new ApplierRequests(threading.applierWakeup());
-        final SyncerRequests syncerRequests = new SyncerRequests(threading.syncerWakeup());
+        applierRequests = new ApplierRequests(threading.applierWakeup);
+        final SyncerRequests syncerRequests = new SyncerRequests(threading.syncerWakeup);
         snapshotter = new SnapshotterAgent(
             settings, storage, member.transport(), member.selfId(), path.positions(), syncerRequests, applierRequests, reports);
         sequencer = new SequencerAgent(settings, core, path, syncerRequests, applierRequests, snapshotter.transferMailbox(), reports);
         park = new IdlePark(settings, path, reports.counts(), combinerLock);
-        threads = threading.compose(
+        final FailStopAgent callerAgent = threading.compose(
             path,
             park,
             sequencer,
@@ -129,8 +127,9 @@ public final class Pipeline implements AutoCloseable {
             new SyncerAgent(settings, storage, syncerRequests, sequencerWakeup, statistics, !threading.isSyncerThreaded(), path.clients()),
             snapshotter,
             storage.log().allocator());
-        invoked = threads.invoked();
-        lent = threads.lent();
+        final boolean isLent = backgroundThreads && threading.mode == ThreadingMode.CALLERS;
+        invoked = isLent ? null : callerAgent;
+        lent = isLent ? callerAgent : null;
     }
 
     private CommandPath newPath(final int pendingMax) {
@@ -165,10 +164,13 @@ public final class Pipeline implements AutoCloseable {
         if (member.transport() == null) {
             sequencer.stand();
         }
-        if (!backgroundThreads && threading.mode() != ThreadingMode.INVOKER) {
-            throw new EngineException("without background threads the threading mode must be invoker, not " + threading.mode());
+        if (!backgroundThreads && threading.mode != ThreadingMode.INVOKER) {
+            throw new EngineException("without background threads the threading mode must be invoker, not " + threading.mode);
         }
-        threads.start();
+        threading.start();
+        if (invoked != null) {
+            invoked.onStart();
+        }
         if (member.transport() == null) {
             awaitServing();
         }
@@ -255,15 +257,9 @@ public final class Pipeline implements AutoCloseable {
         channel.loadGauge(threading.callerGauge());
         if (lent != null) {
             channel.direct(new DirectCommand(channel.id(), this::lend));
-            channel.blockedCallers(gathersCallers() ? new BlockedCallers() : null);
+            channel.blockedCallers(threading.gathersCallers() ? new BlockedCallers() : null);
         }
         return channel;
-    }
-
-    /** Not on a member, whose callers also wait for a quorum after their fsync. */
-    private boolean gathersCallers() {
-        return member.transport() == null && !threading.isSyncerThreaded() && configuration.durationNs(ConfigKeys.DURABILITY_GATHER) > 0 &&
-            configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
     }
 
     private int lend(final DirectCommand command) {
@@ -318,7 +314,7 @@ public final class Pipeline implements AutoCloseable {
 
     /** @return how agents are run. */
     public ThreadingMode threadingMode() {
-        return threading.mode();
+        return threading.mode;
     }
 
     /** @return where requests go. */
@@ -343,7 +339,7 @@ public final class Pipeline implements AutoCloseable {
 
     /** @return true on a thread that {@link #close()} waits for: another one has to close then. */
     public boolean isOnAgentsThread() {
-        return threads.isCurrent() || combinerLock.isMine();
+        return threading.isCurrent() || combinerLock.isMine();
     }
 
     /** @return mask of the members that this one, as leader, does not hear. */
@@ -514,7 +510,7 @@ public final class Pipeline implements AutoCloseable {
     }
 
     private void stop() {
-        threads.close();
+        threading.stop();
         try {
             if (invoked != null) {
                 combinerLock.keep();

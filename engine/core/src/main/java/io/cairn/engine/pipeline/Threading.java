@@ -26,6 +26,9 @@ import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.SystemNanoClock;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * Builds the threads that {@link ThreadChoice} has resolved: which agents run on each, and how it waits for work. The agents are the same in all
  * modes.
@@ -33,17 +36,20 @@ import org.agrona.concurrent.SystemNanoClock;
 final class Threading {
     private static final int INVOKED_TIMED_EVERY = 16;
 
+    final ThreadingMode mode;
+    final CombinerLock combinerLock = new CombinerLock();
+    final Wakeup sequencerWakeup;
+    final Wakeup applierWakeup;
+    final Wakeup syncerWakeup;
+
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
     private final AgentReports reports;
     private final ThreadChoice choice;
-    private final ThreadingMode mode;
     private final Durability durability;
-    private final CombinerLock combinerLock = new CombinerLock();
     private final LoadGauge gauge = new LoadGauge();
-    private final Wakeup sequencerWakeup;
-    private final Wakeup applierWakeup;
-    private final Wakeup syncerWakeup;
+    private final List<AgentThread> threads = new ArrayList<>();
+    private int startedCount;
 
     /**
      * @param settings  of the node.
@@ -64,15 +70,6 @@ final class Threading {
         syncerWakeup = new Wakeup(isSyncerThreaded() && parks(ConfigKeys.IDLE_SYNCER));
     }
 
-    ThreadingMode mode() {
-        return mode;
-    }
-
-    /** @return who drives, where threads of the application do. */
-    CombinerLock combinerLock() {
-        return combinerLock;
-    }
-
     /** @return the gauge by which callers decide whether to poll for a reply; null if they run the engine, and so must be ready to take over. */
     LoadGauge callerGauge() {
         return mode == ThreadingMode.CALLERS ? null : gauge;
@@ -83,16 +80,10 @@ final class Threading {
         return mode != ThreadingMode.DEDICATED;
     }
 
-    Wakeup sequencerWakeup() {
-        return sequencerWakeup;
-    }
-
-    Wakeup applierWakeup() {
-        return applierWakeup;
-    }
-
-    Wakeup syncerWakeup() {
-        return syncerWakeup;
+    /** Whether group commit waits for blocked callers. Only on a single node: a member's callers also wait for a quorum after their fsync. */
+    boolean gathersCallers() {
+        return !settings.member() && !isSyncerThreaded() && durability == Durability.GROUP &&
+            configuration.durationNs(ConfigKeys.DURABILITY_GATHER) > 0;
     }
 
     boolean isSyncerThreaded() {
@@ -107,9 +98,9 @@ final class Threading {
      * @param syncer      of the node.
      * @param snapshotter of the node.
      * @param allocator   of its log.
-     * @return the threads, not started, in the order in which they are to be started and stopped.
+     * @return the agent that application threads run; null if they run none.
      */
-    AgentThreads compose(
+    FailStopAgent compose(
         final CommandPath path,
         final IdlePark park,
         final SequencerAgent sequencer,
@@ -117,18 +108,16 @@ final class Threading {
         final SyncerAgent syncer,
         final SnapshotterAgent snapshotter,
         final SegmentAllocator allocator) {
-        final AgentThreads threads = new AgentThreads(settings.threadFactory(), reports.failure());
         if (!settings.backgroundThreads()) {
-            return threads.invoke(invoked(
-                new HandDrivenAgents(settings, sequencer, applier, syncer, allocator, snapshotter)));
+            return invoked(new HandDrivenAgents(settings, sequencer, applier, syncer, allocator, snapshotter));
         }
-        threads.addBehind(failStop(allocator, AgentRole.ALLOCATOR), new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
-        threads.addBehind(failStop(snapshotter, AgentRole.SNAPSHOTTER), new WakeupIdleStrategy(
+        add(Thread.MIN_PRIORITY, failStop(allocator, AgentRole.ALLOCATOR),
+            new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
+        add(Thread.MIN_PRIORITY, failStop(snapshotter, AgentRole.SNAPSHOTTER), new WakeupIdleStrategy(
             snapshotter.wakeup(), configuration.choice(ConfigKeys.IDLE_SNAPSHOTTER, IdleKind.class), snapshotter::parkNs));
         if (isSyncerThreaded()) {
-            threads.add(failStop(syncer, AgentRole.SYNCER), syncerIdle(syncer));
+            add(Thread.NORM_PRIORITY, failStop(syncer, AgentRole.SYNCER), syncerIdle(syncer));
         }
-        final Agent[] between = isSyncerThreaded() ? new Agent[0] : new Agent[] {syncer};
         final WakeupIdleStrategy sequencerIdle = new WakeupIdleStrategy(
             sequencerWakeup,
             configuration.choice(ConfigKeys.IDLE_SEQUENCER, IdleKind.class),
@@ -137,23 +126,55 @@ final class Threading {
         // A spinning Sequencer reports no waits, so the load never counts as light.
         final IdleStrategy gauging = sequencerIdle.parks() ?
             new GaugingIdleStrategy(sequencerIdle, gauge, path.positions(), SystemNanoClock.INSTANCE, settings.member()) : sequencerIdle;
-        final Agent combined =
-            new CombinedAgents(mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer, applier, between);
-        return switch (mode) {
-            case INVOKER -> threads.invoke(invoked(combined));
-            case SINGLE, SHARED -> threads.add(new SignallingAgent(failStop(combined, AgentRole.SEQUENCER), path.clients()), gauging);
-            case CALLERS -> {
-                final FailStopAgent engine = invoked(combined);
-                yield threads.add(new SignallingAgent(new CombinerAgent(engine, combinerLock, sequencerIdle, park), path.clients()), gauging)
-                    .lend(engine);
-            }
-            default -> threads
-                .add(new SignallingAgent(failStop(applier, AgentRole.APPLIER), path.clients()), new WakeupIdleStrategy(
+        final Agent combined = new CombinedAgents(
+            mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer, applier, isSyncerThreaded() ? null : syncer);
+        final FailStopAgent callerAgent = mode == ThreadingMode.INVOKER || mode == ThreadingMode.CALLERS ? invoked(combined) : null;
+        switch (mode) {
+            case INVOKER -> { }
+            case SINGLE, SHARED -> addReplying(failStop(combined, AgentRole.SEQUENCER), path, gauging);
+            case CALLERS -> addReplying(new CombinerAgent(callerAgent, combinerLock, sequencerIdle, park), path, gauging);
+            default -> {
+                addReplying(failStop(applier, AgentRole.APPLIER), path, new WakeupIdleStrategy(
                     applierWakeup,
                     configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class),
-                    new IdlePark(settings, path, reports.counts(), combinerLock)).parkingOnLightLoad(gauge))
-                .add(new SignallingAgent(failStop(sequencer, AgentRole.SEQUENCER), path.clients()), gauging);
-        };
+                    new IdlePark(settings, path, reports.counts(), combinerLock)).parkingOnLightLoad(gauge));
+                addReplying(failStop(sequencer, AgentRole.SEQUENCER), path, gauging);
+            }
+        }
+        return callerAgent;
+    }
+
+    void start() {
+        for (final AgentThread thread : threads) {
+            thread.start(settings.threadFactory());
+            startedCount++;
+        }
+    }
+
+    /** @return true on one of these threads, which cannot wait for its own end. */
+    boolean isCurrent() {
+        for (int i = 0; i < threads.size(); i++) {
+            if (threads.get(i).isCurrent()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Allocates nothing: the threads must have ended before their memory is unmapped, even if the heap is full. */
+    void stop() {
+        for (int i = 0; i < startedCount; i++) {
+            threads.get(i).stop();
+        }
+        startedCount = 0;
+    }
+
+    private void addReplying(final Agent agent, final CommandPath path, final IdleStrategy idleStrategy) {
+        add(Thread.NORM_PRIORITY, new SignallingAgent(agent, path.clients()), idleStrategy);
+    }
+
+    private void add(final int priority, final Agent agent, final IdleStrategy idleStrategy) {
+        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), priority));
     }
 
     private FailStopAgent failStop(final Agent agent, final AgentRole role) {
