@@ -61,7 +61,7 @@ final class IdlePark implements LongSupplier {
         final boolean isFree = combinerLock.isFree();
         final long requests = requests();
         final boolean isIdle = isFree && requests == seenRequests && path.ingress().producerPosition() == positions.taken.get() &&
-            positions.serving.get() != 0 && positions.applied.get() >= positions.appended.get();
+            positions.serving.get() != 0 && path.isEverythingApplied();
         seenRequests = requests;
         final long logTimeMs = Math.max(0, clock.time() + counts.clockOffsetMs.get());
         final long untilTimerMs = Math.max(logTimeMs, positions.nextTimerMs.get()) - logTimeMs;

@@ -2,7 +2,6 @@ package io.cairn.engine.pipeline;
 
 import io.cairn.engine.client.CompactionStatus;
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.cluster.replication.MemberCore;
 import io.cairn.engine.cluster.replication.MemberSettings;
@@ -26,11 +25,9 @@ import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.ReplyPublisher;
 import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
-import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
 import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
@@ -42,7 +39,6 @@ import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.BitUtil;
 import org.agrona.concurrent.AgentTerminationException;
-import org.agrona.concurrent.MessageHandler;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
@@ -62,7 +58,6 @@ import java.util.concurrent.locks.LockSupport;
 public final class Pipeline implements AutoCloseable {
     private static final int CLIENTS_MAX = 512;
     private static final int PENDING_MAX = 1 << 16;
-    private static final long CLOSE_POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long WAIT_NS = TimeUnit.MICROSECONDS.toNanos(50);
 
     private final EffectiveConfiguration configuration;
@@ -84,6 +79,7 @@ public final class Pipeline implements AutoCloseable {
     private final FailStopAgent lent;
     private final CombinerLock combinerLock;
     private final IdlePark park;
+    private final Shutdown shutdown;
     private volatile boolean isOpen = true;
     private volatile boolean isStarted;
     private volatile boolean hasEnded;
@@ -130,6 +126,8 @@ public final class Pipeline implements AutoCloseable {
         final boolean isLent = backgroundThreads && threading.mode == ThreadingMode.CALLERS;
         invoked = isLent ? null : callerAgent;
         lent = isLent ? callerAgent : null;
+        final long timeoutNs = configuration.durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT);
+        shutdown = new Shutdown(path, storage.log(), snapshotter, failure, member.transport() != null, timeoutNs, this::doWork);
     }
 
     private CommandPath newPath(final int pendingMax) {
@@ -282,7 +280,7 @@ public final class Pipeline implements AutoCloseable {
             return 0;
         } finally {
             path.pending().direct(null);
-            if (combinerLock.giveBack() && !(isEveryRequestTaken() && isEverythingApplied()) || park.isLong() || hasEnded()) {
+            if (combinerLock.giveBack() && !(path.isEveryRequestTaken() && path.isEverythingApplied()) || park.isLong() || hasEnded()) {
                 sequencerWakeup.signal();
             }
             path.clients().signalReplies();
@@ -450,7 +448,7 @@ public final class Pipeline implements AutoCloseable {
     private void awaitFreeze() {
         final long ticket = applierRequests.views().request();
         while (isOpen && !applierRequests.views().isServed(ticket)) {
-            if (isRebuildingAsMember()) {
+            if (member.transport() != null && path.positions().rebuiltIndex.get() >= 0) {
                 throw new EngineException("this member is rebuilding its state after a damaged page: try again, or ask another member");
             }
             // Each time: the Applier parks again if read.view.interval has not passed yet.
@@ -493,12 +491,14 @@ public final class Pipeline implements AutoCloseable {
             path.remote().stop();
         }
         try {
-            while (!failure.isFailed() && !isDrained()) {
+            while (!failure.isFailed() && !shutdown.isDrained(isLeader())) {
                 if (doWork() == 0) {
                     pause();
                 }
             }
-            takeLastSnapshot();
+            if (backgroundThreads && isStarted) {
+                shutdown.takeLastSnapshot();
+            }
         } finally {
             try {
                 snapshotter.hurry();
@@ -519,67 +519,12 @@ public final class Pipeline implements AutoCloseable {
             control().end();
             applierRequests.digests().close();
             snapshotter.abandon();
-            refuseLate();
+            shutdown.refuseLate();
         } finally {
             hasEnded = true;
             path.clients().signalEnd();
             RingMemory.release(path.ingress().buffer());
             RingMemory.release(path.queries().buffer());
         }
-    }
-
-    /** Shortens the next start. Where it fails or takes too long, the log is replayed instead. */
-    private void takeLastSnapshot() {
-        final long timeoutNs = configuration.durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT);
-        if (timeoutNs == 0 || !backgroundThreads || !isStarted || failure.isFailed() || !snapshotter.isWorthASnapshot()) {
-            return;
-        }
-        final long startNs = System.nanoTime();
-        final CompletableFuture<SnapshotManifest> taken = snapshotter.demandLast();
-        while (!taken.isDone() && snapshotter.isWorthASnapshot() && !failure.isFailed() && System.nanoTime() - startNs < timeoutNs) {
-            if (doWork() == 0) {
-                LockSupport.parkNanos(CLOSE_POLL_NS);
-            }
-        }
-    }
-
-    /** Requests that slipped in behind the last look at the ring: no agent runs any more, so this thread may read it. */
-    private void refuseLate() {
-        final ReplyPublisher replies = new ReplyPublisher(path.clients());
-        final MessageHandler refusal = (typeId, buffer, offset, length) -> replies.refuse(
-            IngressDescriptor.clientId(buffer, offset), IngressDescriptor.correlationId(buffer, offset), ReplyStatus.CLOSED);
-        path.ingress().read(refusal);
-        // The first may have come to the end of the ring.
-        path.ingress().read(refusal);
-    }
-
-    /**
-     * Each position is looked at after the one that feeds it: what was taken is appended or handed on, what was appended will be applied. Not by a
-     * member that does not lead: whether its tail is ever committed is for others to say, and a leader that hears no quorum soon leads no more.
-     */
-    private boolean isDrained() {
-        if (isRebuildingAsMember() || isWaitingForSnapshot()) {
-            return path.remote() == null || path.remote().isStopped();
-        }
-        return isEveryRequestTaken() && (isEverythingApplied() || member.transport() != null && !isLeader()) &&
-            (path.remote() == null || path.remote().isStopped());
-    }
-
-    /** That may need the other members, for any length of time, so nobody waits for it. */
-    private boolean isRebuildingAsMember() {
-        return member.transport() != null && path.positions().rebuiltIndex.get() >= 0;
-    }
-
-    /** Entries between the state and the log are missing. Nothing is applied until another member sends a snapshot, which may never happen. */
-    private boolean isWaitingForSnapshot() {
-        return member.transport() != null && path.positions().applied.get() < storage.log().firstIndex() - 1;
-    }
-
-    private boolean isEveryRequestTaken() {
-        return path.positions().taken.get() == path.ingress().producerPosition() && path.queries().size() == 0;
-    }
-
-    private boolean isEverythingApplied() {
-        return path.positions().applied.get() >= path.positions().appended.get();
     }
 }

@@ -21,4 +21,12 @@ public record CommandPath(
     StateAdmission admission,
     ClientRegistry clients,
     PipelinePositions positions) {
+    /** True if the Sequencer has processed the whole ingress ring and the Applier has answered all queries. */
+    public boolean isEveryRequestTaken() {
+        return positions.taken.get() == ingress.producerPosition() && queries.size() == 0;
+    }
+
+    public boolean isEverythingApplied() {
+        return positions.applied.get() >= positions.appended.get();
+    }
 }

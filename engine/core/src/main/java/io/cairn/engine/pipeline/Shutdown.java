@@ -1,0 +1,67 @@
+package io.cairn.engine.pipeline;
+
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.EngineFailure;
+import io.cairn.engine.pipeline.link.ReplyPublisher;
+import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.WriteAheadLog;
+import org.agrona.concurrent.MessageHandler;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
+
+/**
+ * The steps of an orderly close, in order: drain the requests, take a last snapshot, and refuse late requests after the agents have stopped. Created
+ * with the pipeline, because a full heap could not load this class. Owner: the thread that closes the engine.
+ *
+ * @param timeoutNs how long to wait for the last snapshot; 0 to take none.
+ * @param dutyCycle runs the engine in invoker mode, and otherwise returns 0.
+ */
+record Shutdown(
+    CommandPath path, WriteAheadLog log, SnapshotterAgent snapshotter, EngineFailure failure, boolean isMember, long timeoutNs,
+    IntSupplier dutyCycle) {
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    /**
+     * Whether all accepted requests are answered. Positions are read in pipeline order, so a request that moves to the next stage is not missed. Only
+     * a leader waits for its log to be applied, because a follower's tail may never commit. A leader without a quorum soon steps down.
+     */
+    boolean isDrained(final boolean isLeader) {
+        final boolean isDone = needsPeers() || path.isEveryRequestTaken() && (path.isEverythingApplied() || isMember && !isLeader);
+        return isDone && (path.remote() == null || path.remote().isStopped());
+    }
+
+    /** A member that is rebuilding its state, or needs a snapshot to fill a gap before its log, could wait for other members indefinitely. */
+    private boolean needsPeers() {
+        return isMember && (path.positions().rebuiltIndex.get() >= 0 || path.positions().applied.get() < log.firstIndex() - 1);
+    }
+
+    /** Shortens the next start. Where it fails or takes too long, the log is replayed instead. */
+    void takeLastSnapshot() {
+        if (timeoutNs == 0 || failure.isFailed() || !snapshotter.isWorthASnapshot()) {
+            return;
+        }
+        final long startNs = System.nanoTime();
+        final CompletableFuture<SnapshotManifest> taken = snapshotter.demandLast();
+        while (!taken.isDone() && snapshotter.isWorthASnapshot() && !failure.isFailed() && System.nanoTime() - startNs < timeoutNs) {
+            if (dutyCycle.getAsInt() == 0) {
+                LockSupport.parkNanos(POLL_NS);
+            }
+        }
+    }
+
+    /** Requests that slipped in behind the last look at the ring: no agent runs any more, so this thread may read it. */
+    void refuseLate() {
+        final ReplyPublisher replies = new ReplyPublisher(path.clients());
+        final MessageHandler refusal = (typeId, buffer, offset, length) -> replies.refuse(
+            IngressDescriptor.clientId(buffer, offset), IngressDescriptor.correlationId(buffer, offset), ReplyStatus.CLOSED);
+        path.ingress().read(refusal);
+        // The first may have come to the end of the ring.
+        path.ingress().read(refusal);
+    }
+}
