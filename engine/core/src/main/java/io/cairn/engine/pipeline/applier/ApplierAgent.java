@@ -1,8 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.node.storage.MachineVersions;
 import io.cairn.engine.node.storage.NodeSettings;
@@ -11,7 +9,6 @@ import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.InstallHandover;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
@@ -21,12 +18,9 @@ import io.cairn.engine.pipeline.link.ReplyPublisher;
 import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.ViewMailbox;
-import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.engine.pipeline.ring.QueryDescriptor;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
-import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.EpochHistory;
 import io.cairn.fsm.KeyValueStateMachine;
@@ -44,12 +38,9 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.BitUtil;
-import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.Agent;
-import org.agrona.concurrent.ControlledMessageHandler;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
-import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
 
 /**
  * Applies committed entries in order, straight from the mapped segment, answers the clients that wait for them, answers queries at the
@@ -61,9 +52,8 @@ import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
  * <p>A damaged page stops the Applier alone, until it is given an older state. It applies the log to that one without answering, and serves nothing
  * from it before it has caught up.
  */
-public final class ApplierAgent implements Agent, ControlledMessageHandler {
+public final class ApplierAgent implements Agent {
     private static final int APPLY_LIMIT = 256;
-    private static final int QUERY_LIMIT = 64;
     /** Most ticks that are requested at once for a backlog of expiry: other commands wait for them. */
     private static final int TICK_BURST_MAX = 16;
     /** So many entries wait together: for fewer it is not worth looking ahead. */
@@ -79,17 +69,14 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private final InstallHandover installs;
     private final RebuildHandover rebuild;
     private final WriteThrottle throttle;
-    private final StallSpan stall;
     private StateMachine machine;
     private SessionTable sessions;
     private Tables tables;
     private PageMemory memory;
     private final LogCursor cursor;
-    private final Wakeup syncerWakeup;
     /** There are others to repair from. */
     private final boolean isMember;
     private final PendingCommands pending;
-    private final OneToOneRingBuffer queries;
     private final ReplyPublisher replies;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
@@ -102,7 +89,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private final NanoClock clock;
     private final long viewIntervalNs;
     private final LookAhead lookAhead;
-    private final QueryLookAhead queryLookAhead;
+    private final QueryServer queries;
     private final ApplyTimer timer;
     private final EntryApplication application = new EntryApplication();
     private final DivergenceCheck divergence;
@@ -110,8 +97,10 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private final UnsafeBuffer body;
 
     private long applied;
-    /** While a rebuilt state catches up: the last entry that was applied, and answered, before. Else 0. */
+    /** The highest index ever applied and answered. It exceeds {@link #applied} only while a rebuilt state catches up. */
     private long answered;
+    /** True from the replacement of the state until it is published as having caught up. */
+    private boolean isRebuilding;
     private long appliedBytes;
     private long frozenIndex = -1;
     private long appliedTerm;
@@ -123,13 +112,11 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     private long lastViewNs;
     private final MarkedDigests digests;
     private final long replayedIndex;
-    private final EngineStatistics statistics;
     private long nextTimerMs = PipelinePositions.NO_TIMER;
     /** Entries are missing between the state and the log: only another state helps. */
     private boolean isBlocked;
     private boolean isPositioned = true;
     private long appliedCount;
-    private long queryCount;
 
     /**
      * @param settings      of the node.
@@ -156,19 +143,16 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         positions = path.positions();
         divergence = new DivergenceCheck(settings, positions.hashes);
         throttle = new WriteThrottle(positions, settings.nanoClock());
-        stall = new StallSpan(positions.writeLimit);
-        use(state);
         appliedTerm = state.term();
         timestampMs = state.timestampMs();
         chain = state.chain();
         cursor = storage.applierCursor();
         lookAhead = new LookAhead(cursor);
-        queries = path.queries();
-        queryLookAhead = new QueryLookAhead(queries);
         pending = path.pending();
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
         applied = positions.applied.get();
+        answered = applied;
         replayedIndex = positions.appended.get();
         handover = requests.snapshot();
         incrementHandover = requests.increment();
@@ -177,15 +161,15 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         viewMailbox = requests.views();
         digests = new MarkedDigests(requests.digests(), storage);
         syncerRequests = syncer;
-        syncerWakeup = syncer.wakeup();
         counts = reports.counts();
-        statistics = reports.statistics();
         clock = settings.nanoClock();
         timer = new ApplyTimer(clock, counts);
         viewIntervalNs = settings.configuration().durationNs(ConfigKeys.READ_VIEW_INTERVAL);
         lastViewNs = clock.nanoTime() - viewIntervalNs;
         final int replyRingBytes = (int)settings.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name());
+        queries = new QueryServer(path, replies, reports, divergence, reply, body);
+        use(state);
         try {
             shareIfCurrent();
             publishTimers();
@@ -208,6 +192,10 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         }
     }
 
+    private boolean isCatchingUp() {
+        return applied < answered;
+    }
+
     private void rethrowUnlessDamaged(final RuntimeException ex) {
         if (!memory.isDamaged()) {
             throw ex;
@@ -216,15 +204,10 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
 
     /** The state may hold half an entry: nothing is applied to it, read from it or frozen any more. */
     private int awaitOtherState() {
-        positions.applied.set(Math.max(applied, answered));
-        if (handover.isRequested()) {
-            handover.fail(new EngineException("a page of the state is damaged"));
-        }
-        if (incrementHandover.isRequested()) {
-            incrementHandover.fail(new EngineException("a page of the state is damaged"));
-        }
-        if (installs.state() == InstallHandover.SWAPPING) {
-            swapState(installs.next());
+        positions.applied.set(answered);
+        failIfRequested(handover, "a page of the state is damaged");
+        failIfRequested(incrementHandover, "a page of the state is damaged");
+        if (swapIfOffered() > 0) {
             return 1;
         }
         if (rebuild.state() != RebuildHandover.OFFERED) {
@@ -240,8 +223,8 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         int work = 0;
         final long committed = positions.committed.get();
         // While a custom machine's node closes, nothing is applied after its last snapshot.
-        final boolean mayApply = !isBlocked && (applied < answered || !handover.isLastExpected());
-        if (applied < committed && mayApply && stall.observe(throttle.tryBeginBatch(appliedBytes))) {
+        final boolean mayApply = !isBlocked && (isCatchingUp() || !handover.isLastExpected());
+        if (applied < committed && mayApply && throttle.tryBeginBatch(appliedBytes)) {
             work += applyUpTo(Math.min(committed, applied + APPLY_LIMIT));
             if (views.isBufferFull() || throttle.isPacing()) {
                 flush();
@@ -252,26 +235,20 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             cursor.releaseIfDone();
             work += (int)Outlined.call(TIDY, this, 0);
         }
-        if (applied < answered) {
+        if (isCatchingUp()) {
             return work + serveWhileCatchingUp();
         }
-        if (queries.size() > 0) {
+        if (queries.hasQueries()) {
             // Not inside a query, whose failure is taken to have changed nothing.
             work += flush();
-            work += queries.controlledRead(this, QUERY_LIMIT);
+            work += queries.serve(applied, timestampMs);
         }
-        if (handover.isRequested()) {
-            captureSnapshot(handover);
-            work++;
-        }
+        work += captureIfRequested();
         if (incrementHandover.isRequested()) {
             captureIncrement();
             work++;
         }
-        if (installs.state() == InstallHandover.SWAPPING) {
-            swapState(installs.next());
-            work++;
-        }
+        work += swapIfOffered();
         final long ticket = viewMailbox.due();
         if (ticket != 0) {
             work += serveView(ticket);
@@ -301,18 +278,22 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
 
     /** Snapshots go on, to bound the dirty pages. */
     private int serveWhileCatchingUp() {
-        if (incrementHandover.isRequested()) {
-            incrementHandover.fail(new EngineException("the state is being rebuilt"));
+        failIfRequested(incrementHandover, "the state is being rebuilt");
+        return swapIfOffered() > 0 ? 1 : captureIfRequested();
+    }
+
+    private static void failIfRequested(final SnapshotHandover request, final String reason) {
+        if (request.isRequested()) {
+            request.fail(new EngineException(reason));
         }
-        if (installs.state() == InstallHandover.SWAPPING) {
-            swapState(installs.next());
-            return 1;
+    }
+
+    private int captureIfRequested() {
+        if (!handover.isRequested()) {
+            return 0;
         }
-        if (handover.isRequested()) {
-            captureSnapshot(handover);
-            return 1;
-        }
-        return 0;
+        captureSnapshot(handover);
+        return 1;
     }
 
     private void use(final NodeState state) {
@@ -321,10 +302,11 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         tables = state.tables();
         memory = tables.arena().memory();
         // No snapshot is taken of a state that is rebuilt from nothing, so there is none to wait for.
-        throttle.use(answered > 0 && state.manifest() == null ? null : storage.cache());
+        throttle.use(isRebuilding && state.manifest() == null ? null : storage.cache());
         views = state.views();
         application.use(machine, sessions, tables.arena());
         divergence.use(state);
+        queries.use(state);
         publishRules();
         history.clear();
         if (tables.newest() != null) {
@@ -335,31 +317,36 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
 
     /** Lets other threads read the state, once it has everything that was ever answered. */
     private void shareIfCurrent() {
-        if (applied >= answered && views.live() == null && machine instanceof KeyValueStateMachine keyValues) {
+        if (!isCatchingUp() && views.live() == null && machine instanceof KeyValueStateMachine keyValues) {
             views.share(applied, timestampMs, keyValues, admission.headroomPages());
         }
     }
 
     /** Another state, restored from a snapshot of another member, takes the place of this one, unless this one has come further. */
-    private void swapState(final NodeState next) {
+    private int swapIfOffered() {
+        if (installs.state() != InstallHandover.SWAPPING) {
+            return 0;
+        }
+        final NodeState next = installs.next();
         if (next.index() <= applied) {
             installs.unneeded();
-            return;
+            return 1;
         }
-        final long before = Math.max(applied, answered);
+        final long before = answered;
         final NodeState previous = replaceState(next);
         isBlocked = false;
         if (applied > before) {
             positions.outcomes.begin(applied);
         }
-        positions.applied.set(Math.max(applied, answered));
+        positions.applied.set(answered);
         installs.swapped(previous, before);
         onStateReplaced();
+        return 1;
     }
 
     /** Reads no page. @return the state that was in use. */
     private NodeState replaceState(final NodeState next) {
-        answered = Math.max(applied, answered);
+        isRebuilding = answered > 0;
         final NodeState previous = storage.adopt(next);
         use(next);
         admission.arena(tables.arena());
@@ -367,11 +354,12 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         isPositioned = false;
         frozenIndex = -1;
         applied = next.index();
+        answered = Math.max(applied, answered);
         appliedTerm = next.term();
         timestampMs = next.timestampMs();
         chain = next.chain();
         configuration = next.manifest() == null ? configuration : next.manifest().configuration();
-        positions.rebuiltIndex.set(applied < answered ? applied : -1);
+        positions.rebuiltIndex.set(isCatchingUp() ? applied : -1);
         return previous;
     }
 
@@ -422,7 +410,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
      */
     private boolean isReadable() {
         if (!cursor.next() && !isRepairedMeanwhile()) {
-            syncerWakeup.signal();
+            syncerRequests.wakeup().signal();
             return false;
         }
         // This thread has just computed the checksums of a direct command.
@@ -434,7 +422,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
                 "entry " + cursor.index() + " does not match its checksum: run 'cairn wal verify' on the data directory");
         }
         cursor.suspect();
-        syncerWakeup.signal();
+        syncerRequests.wakeup().signal();
         return false;
     }
 
@@ -510,8 +498,11 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         final boolean isMark = type == RecordDescriptor.TICK && (cursor.flags() & EntryDescriptor.FLAG_DIGEST) != 0;
         views.publish(index, timestampMs);
         applied = index;
+        answered = index;
+        // Nobody waits for the digest of a mark that is replayed at startup.
         if (isMark && index > replayedIndex && digests.takes()) {
-            takeDigest();
+            freeze();
+            digests.take(views, machine, applied);
         }
         appliedBytes += BitUtil.align(RecordDescriptor.HEADER_LENGTH + cursor.payloadLength(), RecordDescriptor.ALIGNMENT);
         final int clientId = pending.clientId(index, appliedTerm);
@@ -541,11 +532,11 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
     /** Timers first: once the Sequencer sees its ticks applied, it must not see the backlog from before them. */
     private void publishApplied() {
         publishTimers();
-        positions.applied.set(Math.max(applied, answered));
-        if (answered != 0) {
-            positions.rebuiltIndex.set(applied < answered ? applied : -1);
-            if (applied >= answered) {
-                answered = 0;
+        positions.applied.set(answered);
+        if (isRebuilding) {
+            positions.rebuiltIndex.set(isCatchingUp() ? applied : -1);
+            if (!isCatchingUp()) {
+                isRebuilding = false;
                 throttle.use(storage.cache());
             }
         }
@@ -565,78 +556,11 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         }
     }
 
-    @Override
-    public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
-        final long ticket = QueryDescriptor.ticket(buffer, offset);
-        if (QueryDescriptor.readIndex(buffer, offset) > applied || ticket != 0 && !isConfirmed(ticket)) {
-            return awaitOrRefuse(ticket, QueryDescriptor.clientId(buffer, offset), QueryDescriptor.correlationId(buffer, offset));
-        }
-        final int clientId = QueryDescriptor.clientId(buffer, offset);
-        divergence.erase(reply);
-        reply.wrap(body, 0, Math.min(body.capacity(), replies.bodyBytesMax(clientId)));
-        try {
-            queryLookAhead.look(machine, offset);
-            machine.query(buffer, offset + QueryDescriptor.HEADER_LENGTH, length - QueryDescriptor.HEADER_LENGTH, timestampMs, reply);
-            if (reply.hasOverflowed()) {
-                reply.only(ApplyStatus.REPLY_TOO_LONG);
-            }
-        } catch (final RuntimeException ex) {
-            if (memory.isDamaged()) {
-                return Action.ABORT;
-            }
-            // A query changes nothing, so nothing is half done: who asked for it hears of it, and everybody else is served.
-            reply.only(ReplyStatus.MACHINE_FAILED);
-            statistics.onError(ex);
-        }
-        if (memory.isDamaged()) {
-            return Action.ABORT;
-        }
-        replies.answer(
-            clientId,
-            QueryDescriptor.correlationId(buffer, offset),
-            applied,
-            reply.status(),
-            body,
-            reply.offset(),
-            reply.length());
-        queryCount++;
-        counts.queries.set(queryCount);
-        return Action.CONTINUE;
-    }
-
-    /** What a later ticket was confirmed for is more, so it does as well. */
-    private boolean isConfirmed(final long ticket) {
-        return positions.readConfirmed.get() >= ticket && positions.readIndex.get() <= applied;
-    }
-
-    /**
-     * What it waits for comes, unless leadership was lost: then a ticket may never be confirmed, and an entry of this client that it waits for may
-     * have been cut.
-     */
-    private Action awaitOrRefuse(final long ticket, final int clientId, final long correlationId) {
-        if (ticket == 0 || positions.readAborted.get() < ticket) {
-            return Action.ABORT;
-        }
-        replies.refuse(clientId, correlationId, ReplyStatus.NOT_LEADER);
-        return Action.CONTINUE;
-    }
-
-    /**
-     * What a cluster was founded with counts until an entry says something else. It was stored before this member voted or stood for the first time,
-     * so whoever applies an entry sees it. One that was taken up by a cluster learns who its members are from the log alone, a little later.
-     */
-    private boolean isFounded() {
-        final byte[] founding = syncerRequests.founding();
-        if (founding == null) {
-            return false;
-        }
-        configuration = founding;
-        return true;
-    }
-
     /** Between two entries. A machine that cannot make a snapshot is no reason to stop applying. */
     private void captureSnapshot(final SnapshotHandover to) {
-        if (configuration == null && !isFounded()) {
+        // The bootstrap configuration holds until an entry replaces it. It was stored before this member first voted, so it is visible here.
+        configuration = configuration == null ? syncerRequests.founding() : configuration;
+        if (configuration == null) {
             to.fail(new EngineException("entry " + applied + " is applied, and no entry up to it says who the members of the cluster are"));
             return;
         }
@@ -646,7 +570,7 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
             if (!pin.acquire()) {
                 throw new EngineException("the state that was just frozen cannot be pinned");
             }
-            to.current(applied >= answered);
+            to.current(!isCatchingUp());
             to.capture(pin, digests.observe(machine.snapshot()), applied, appliedTerm, timestampMs, chain, appliedBytes, configuration);
         } catch (final RuntimeException ex) {
             pin.release();
@@ -663,12 +587,6 @@ public final class ApplierAgent implements Agent, ControlledMessageHandler {
         }
         incrementHandover.base(history.indexAt(since), history.epochAt(since));
         captureSnapshot(incrementHandover);
-    }
-
-    /** What a start replays was asked for by somebody who is gone. */
-    private void takeDigest() {
-        freeze();
-        digests.take(views, machine, applied);
     }
 
     private int serveView(final long ticket) {

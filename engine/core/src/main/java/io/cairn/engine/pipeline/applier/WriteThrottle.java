@@ -4,6 +4,8 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
@@ -31,6 +33,7 @@ final class WriteThrottle {
 
     private final PipelinePositions positions;
     private final NanoClock clock;
+    private final Span stall = new Span(Operation.WRITE_STALL);
     /** Null where all pages are in memory. */
     private PageCache cache;
     private long dirtyBytesBefore;
@@ -75,6 +78,11 @@ final class WriteThrottle {
             limit.stallReason = reason == null ? limit.stallReason : reason;
             stalledAtNs = nowNs;
             isStalled = reason != null;
+            if (isStalled) {
+                stall.beginUnlessOpen();
+            } else if (stall.end()) {
+                stall.commit(limit.stallReason.text());
+            }
         }
         return reason == null;
     }

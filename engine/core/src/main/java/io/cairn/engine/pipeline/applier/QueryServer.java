@@ -1,0 +1,156 @@
+package io.cairn.engine.pipeline.applier;
+
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.node.storage.NodeState;
+import io.cairn.engine.pipeline.link.AgentReports;
+import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.ReplyPublisher;
+import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.pipeline.ring.QueryDescriptor;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.KeyValueStateMachine;
+import io.cairn.fsm.Reply;
+import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.page.LookupBatch;
+import io.cairn.fsm.page.PageMemory;
+import org.agrona.BitUtil;
+import org.agrona.MutableDirectBuffer;
+import org.agrona.concurrent.AtomicBuffer;
+import org.agrona.concurrent.ControlledMessageHandler;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
+import org.agrona.concurrent.ringbuffer.RecordDescriptor;
+
+/** Answers queries in arrival order, each once its read index is applied and a quorum has confirmed its ticket. Owner: the Applier. */
+final class QueryServer implements ControlledMessageHandler {
+    private static final int QUERIES_MIN = 3;
+    private static final int QUERY_LIMIT = 64;
+    private static final int HEADERS_LENGTH = RecordDescriptor.HEADER_LENGTH + QueryDescriptor.HEADER_LENGTH;
+
+    private final AtomicBuffer ring;
+    private final OneToOneRingBuffer queries;
+    private final PipelinePositions positions;
+    private final ReplyPublisher replies;
+    private final AgentReports reports;
+    private final DivergenceCheck divergence;
+    private final Reply reply;
+    private final UnsafeBuffer body;
+    private StateMachine machine;
+    private PageMemory memory;
+    private long applied;
+    private long timestampMs;
+    private long queryCount;
+    private int seenCount;
+
+    /** The reply and its body buffer are shared with the application of entries. */
+    QueryServer(
+        final CommandPath path, final ReplyPublisher replies, final AgentReports reports, final DivergenceCheck divergence, final Reply reply,
+        final UnsafeBuffer body) {
+        this.replies = replies;
+        this.reports = reports;
+        this.divergence = divergence;
+        this.reply = reply;
+        this.body = body;
+        positions = path.positions();
+        queries = path.queries();
+        ring = queries.buffer();
+    }
+
+    void use(final NodeState state) {
+        machine = state.machine();
+        memory = state.tables().arena().memory();
+    }
+
+    boolean hasQueries() {
+        return queries.size() > 0;
+    }
+
+    int serve(final long appliedIndex, final long appliedTimestampMs) {
+        applied = appliedIndex;
+        timestampMs = appliedTimestampMs;
+        return queries.controlledRead(this, QUERY_LIMIT);
+    }
+
+    @Override
+    public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
+        final long ticket = QueryDescriptor.ticket(buffer, offset);
+        final int clientId = QueryDescriptor.clientId(buffer, offset);
+        final long correlationId = QueryDescriptor.correlationId(buffer, offset);
+        if (QueryDescriptor.readIndex(buffer, offset) > applied || ticket != 0 && !isConfirmed(ticket)) {
+            // Wait, unless leadership was lost: then the ticket is never confirmed, and the awaited entry may have been truncated.
+            if (ticket == 0 || positions.readAborted.get() < ticket) {
+                return Action.ABORT;
+            }
+            replies.refuse(clientId, correlationId, ReplyStatus.NOT_LEADER);
+            return Action.CONTINUE;
+        }
+        divergence.erase(reply);
+        reply.wrap(body, 0, Math.min(body.capacity(), replies.bodyBytesMax(clientId)));
+        try {
+            prefetch(offset);
+            machine.query(buffer, offset + QueryDescriptor.HEADER_LENGTH, length - QueryDescriptor.HEADER_LENGTH, timestampMs, reply);
+            if (reply.hasOverflowed()) {
+                reply.only(ApplyStatus.REPLY_TOO_LONG);
+            }
+        } catch (final RuntimeException ex) {
+            if (memory.isDamaged()) {
+                return Action.ABORT;
+            }
+            // A query changes nothing, so nothing is half done: who asked for it hears of it, and everybody else is served.
+            reply.only(ReplyStatus.MACHINE_FAILED);
+            reports.statistics().onError(ex);
+        }
+        if (memory.isDamaged()) {
+            return Action.ABORT;
+        }
+        replies.answer(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length());
+        reports.counts().queries.set(++queryCount);
+        return Action.CONTINUE;
+    }
+
+    /** What a later ticket was confirmed for is more, so it does as well. */
+    private boolean isConfirmed(final long ticket) {
+        return positions.readConfirmed.get() >= ticket && positions.readIndex.get() <= applied;
+    }
+
+    /** Before each query is answered. @param messageOffset as the ring passed it to its handler. */
+    private void prefetch(final int messageOffset) {
+        if (--seenCount > 0) {
+            return;
+        }
+        seenCount = 0;
+        if (machine instanceof KeyValueStateMachine keyValues && machine.isLookingAhead()) {
+            int record = messageOffset - RecordDescriptor.HEADER_LENGTH;
+            seenCount = count(record);
+            if (seenCount >= QUERIES_MIN) {
+                for (int i = 0; i < seenCount; i++, record = next(record)) {
+                    keyValues.expectQuery(ring, record + HEADERS_LENGTH, length(record) - HEADERS_LENGTH);
+                }
+                keyValues.prepare();
+            }
+        }
+    }
+
+    private int count(final int first) {
+        int count = 0;
+        for (int record = first; count < LookupBatch.CAPACITY && isQuery(record); record = next(record)) {
+            count++;
+        }
+        return count;
+    }
+
+    /** False for a record that is not committed, and for the padding at the end of the ring. */
+    private boolean isQuery(final int record) {
+        return record < queries.capacity() && length(record) > 0 && ring.getInt(RecordDescriptor.typeOffset(record)) == IngressDescriptor.QUERY;
+    }
+
+    private int length(final int record) {
+        return ring.getIntVolatile(RecordDescriptor.lengthOffset(record));
+    }
+
+    private int next(final int record) {
+        return record + BitUtil.align(length(record), RecordDescriptor.ALIGNMENT);
+    }
+}
