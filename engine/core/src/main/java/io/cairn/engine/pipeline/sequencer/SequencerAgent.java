@@ -1,7 +1,5 @@
 package io.cairn.engine.pipeline.sequencer;
 
-import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.cluster.replication.Configurations;
 import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.cluster.replication.MemberCore;
 import io.cairn.engine.cluster.replication.MemberHealth;
@@ -28,19 +26,13 @@ import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.engine.raft.ClusterConfiguration;
-import io.cairn.engine.raft.Membership;
-import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.RaftCore;
-import io.cairn.engine.raft.Role;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 
 import java.util.concurrent.TimeUnit;
@@ -58,34 +50,25 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SequencerAgent implements Agent {
     private static final int INGRESS_LIMIT = 256;
-    private static final int LONG_BATCH_ENTRIES = 16;
     private static final long LOOK_NS = 500_000;
     private static final int STANDING_MASK = 15;
     private static final long PARK_MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** A leader that is short of space keeps no log for a follower that is further behind than this. */
-    private static final long FOLLOWER_LAG_MAX_NS = TimeUnit.SECONDS.toNanos(10);
     private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
     private static final Outlined<SequencerAgent> READ_INGRESS = (sequencer, limit) -> sequencer.ingress.controlledRead(sequencer.requests, limit);
     private static final Outlined<SequencerAgent> LOOK = (sequencer, unused) -> sequencer.look();
 
     private final RaftCore core;
-    private final Configurations configurations;
-    /** Null where this member is the only one. */
-    private final Replicator replicator;
+    private final boolean isMember;
+    private final Peers peers;
+    private final HardStateWriter hardState;
     /** Null where no client of another process is served. */
     private final RequestSource remoteClients;
     private final MemberControl control;
-    /** Null on a single node. */
-    private final MemberHealth health;
     private final WriteAheadLog log;
-    /** Null where this member is the only one. */
-    private final SnapshotInstallation installations;
-    private final TransferMailbox transferMailbox;
     private final int selfId;
     private final Durability durability;
     private final ManyToOneRingBuffer ingress;
-    private final QueryForwarder queries;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
     private final SyncerRequests syncerRequests;
@@ -99,8 +82,6 @@ public final class SequencerAgent implements Agent {
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
     private final RulesEntries rules;
-    /** Null where this member is the only one. */
-    private final DivergenceEntries divergence;
     private final RequestAdmission requests;
     private final ElectionSpan election;
     private final CommitTimer commitTimer;
@@ -109,7 +90,6 @@ public final class SequencerAgent implements Agent {
     private long lastLookMs;
     private long lastLookNs;
     private int cycles;
-    private boolean promiseRequested;
     private boolean serving;
     private long heldPosition = -1;
     private long committed;
@@ -134,18 +114,18 @@ public final class SequencerAgent implements Agent {
         final TransferMailbox transfers,
         final AgentReports reports) {
         core = member.core;
-        configurations = member.configurations;
+        isMember = settings.member();
+        hardState = new HardStateWriter(core, syncer.hardState);
         log = member.log;
         syncBarrier = member.syncBarrier;
         selfId = member.settings.selfId();
         ingress = path.ingress();
         remoteClients = path.remote();
-        queries = new QueryForwarder(core, path, applier.wakeup());
+        final QueryForwarder queries = new QueryForwarder(core, path, applier.wakeup());
         positions = path.positions();
         syncerRequests = syncer;
         applierWakeup = applier.wakeup();
         rebuild = applier.rebuild();
-        transferMailbox = transfers;
         counts = reports.counts();
         epochClock = settings.epochClock();
         nanoClock = settings.nanoClock();
@@ -154,22 +134,23 @@ public final class SequencerAgent implements Agent {
         final long keptOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
         clockKeeper = new ClockKeeper(syncer, keptOffsetMs);
         logClock = new LogClock(member.storage.lastTimestampMs(), keptOffsetMs, settings.member());
-        if (settings.member()) {
-            final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
-            replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, clockKeeper);
-            installations = new SnapshotInstallation(member, replicator, unapplied, positions, syncer, applier);
-            health = new MemberHealth(settings, member, syncer, positions, counts);
-            control = new MemberControl(member, replicator.membershipControl(), health, positions, applier.digests(), reports);
-        } else {
-            replicator = null;
-            installations = null;
-            health = null;
-            control = new MemberControl(member, null, null, positions, applier.digests(), reports);
-        }
         commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
-        tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
-        rules = new RulesEntries(member, replicator == null ? null : replicator.machines(), positions, tail);
-        divergence = replicator == null ? null : new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
+        if (isMember) {
+            final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
+            final Replicator replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, clockKeeper);
+            final SnapshotInstallation installations = new SnapshotInstallation(member, replicator, unapplied, positions, syncer, applier);
+            final MemberHealth health = new MemberHealth(settings, member, syncer, positions, counts);
+            control = new MemberControl(member, replicator.membershipControl(), health, positions, applier.digests(), reports);
+            tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
+            rules = new RulesEntries(member, replicator.machines(), positions, tail);
+            final DivergenceEntries divergence = new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
+            peers = new ClusterPeers(member, replicator, installations, health, divergence, transfers, syncer, hardState, tail, logClock, queries);
+        } else {
+            control = new MemberControl(member, null, null, positions, applier.digests(), reports);
+            tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
+            rules = new RulesEntries(member, null, positions, tail);
+            peers = Peers.NONE;
+        }
         requests = new RequestAdmission(settings, member, path, tail, ticks, rules, queries, reports);
         election = new ElectionSpan(selfId);
         lastLookNs = nanoClock.nanoTime() - LOOK_NS;
@@ -193,19 +174,17 @@ public final class SequencerAgent implements Agent {
     }
 
     private int cycle() {
-        int work = 0;
-        if (installations != null) {
-            work += install();
-            if (installations.isLogBusy()) {
-                return work + replicator.runNetwork();
-            }
+        int work = peers.install();
+        if (work > 0) {
+            onInstalled(peers.takeInstalled(committed));
         }
-        if (replicator == null ? isNewMillisecond() : isTimeToLook()) {
+        if (peers.isLogBusy()) {
+            return work + peers.runNetwork();
+        }
+        if (isMember ? isTimeToLook() : isNewMillisecond()) {
             work += (int)Outlined.call(LOOK, this, 0);
         }
-        if (replicator != null) {
-            work += receive();
-        }
+        work += peers.receive();
         // A direct command never overtakes one that waits in the ring.
         final boolean isDirect = requests.hasDirect() && ingress.producerPosition() == taken;
         work += isDirect ? requests.takeDirect() : (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
@@ -216,13 +195,7 @@ public final class SequencerAgent implements Agent {
         tail.publish();
         publishTaken();
         work += advanceCommit();
-        return replicator == null ? work : work + send();
-    }
-
-    /** The Applier may run next on this thread. Before a long batch, the messages go on the wire, so that the other members work meanwhile. */
-    private int send() {
-        final int sent = replicator.send();
-        return sent > 0 && committed - positions.applied.get() >= LONG_BATCH_ENTRIES ? sent + replicator.runNetwork() : sent;
+        return work + peers.send(committed, positions.applied);
     }
 
     /**
@@ -234,21 +207,14 @@ public final class SequencerAgent implements Agent {
         return remoteClients == null ? 0 : remoteClients.answer();
     }
 
-    /** A snapshot of another member that waits to be installed, or is in use now. */
-    private int install() {
-        final int work = installations.doWork();
-        final NodeState installed = work > 0 ? installations.takeInstalled() : null;
+    private void onInstalled(final NodeState installed) {
         if (installed != null) {
             requests.machine(installed.machine());
-            if (committed == 0 && installations.wasLogReset()) {
-                replicator.forgetTime();
-            }
             logClock.onState(installed.timestampMs());
             clockKeeper.isKept(logClock.timestampMs() - lastLookMs, lastLookNs);
             tail.refresh();
             heldPosition = -1;
         }
-        return work;
     }
 
     /** Until a single node serves, every cycle counts. Afterwards one clock is enough to ask, but for one that stands still. */
@@ -259,41 +225,6 @@ public final class SequencerAgent implements Agent {
     /** Elections and heartbeats go by monotonic time alone. */
     private boolean isTimeToLook() {
         return nanoClock.nanoTime() - lastLookNs >= LOOK_NS;
-    }
-
-    /** What the other members say, and what it changed here. */
-    private int receive() {
-        int work = replicator.receive();
-        tail.refresh();
-        if (core.isPromisePending()) {
-            work += pursuePromise();
-        }
-        if (!core.acceptsCommands()) {
-            logClock.atLeast(replicator.repairedTimestampMs());
-            tail.timestampMs(logClock.timestampMs());
-        }
-        queries.publishReads();
-        final Membership due = configurationDue();
-        return due == null ? work : work + appendConfiguration(due);
-    }
-
-    /**
-     * The first leader logs what the cluster was started with, so that it is the same everywhere from then on; and the only member where it is now.
-     */
-    private Membership configurationDue() {
-        final boolean isUnsaid = core.servesReads() && (configurations.index() == 0 || replicator.isConfigurationOutdated());
-        return isUnsaid ? configurations.current().membership() : core.configurationDue();
-    }
-
-    private int appendConfiguration(final Membership membership) {
-        final ClusterConfiguration configuration = replicator.place(configurations.current().withMembership(membership));
-        final UnsafeBuffer bytes = new UnsafeBuffer(ConfigurationCodec.encode(configuration));
-        final int crc = Crc32c.compute(bytes, 0, bytes.capacity());
-        if (tail.appendControl(RecordDescriptor.CONFIGURATION, 0, crc, bytes, bytes.capacity()) == 0) {
-            return 0;
-        }
-        replicator.adopt(tail.lastIndex(), configuration);
-        return 1;
     }
 
     /** The ring is empty before what was in it is published: whoever closes the engine waits for this and not for an empty ring. */
@@ -307,20 +238,12 @@ public final class SequencerAgent implements Agent {
 
     /** Everything that is driven by time or happens rarely: promises, the term's empty entry, ticks. */
     private int look() {
-        int work = 0;
         lastLookMs = epochClock.time();
         lastLookNs = nanoClock.nanoTime();
         tail.timestampMs(logClock.update(lastLookMs, lastLookNs + counts.sleptNs.get(), core.acceptsCommands()));
         core.onTime(lastLookNs);
-        work += control.runSubmitted() + (replicator == null ? 0 : replicator.onTime(lastLookNs));
-        if (core.isPromisePending()) {
-            work += pursuePromise();
-        }
-        if (replicator != null) {
-            transferMailbox.exchange(core, selfId);
-            health.onTime(lastLookNs);
-            publishFollowerNeeds();
-        }
+        int work = control.runSubmitted() + peers.onTime(lastLookNs) + hardState.doWork();
+        peers.publish(lastLookNs);
         // Not while the Syncer may be truncating the log.
         if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
             syncerRequests.wakeup().signal();
@@ -349,28 +272,16 @@ public final class SequencerAgent implements Agent {
         } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex())) {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
-        return work + rules.appendDue(lastLookNs) + (divergence == null ? 0 : divergence.onTime(lastLookNs));
-    }
-
-    private void publishFollowerNeeds() {
-        long index = Long.MAX_VALUE;
-        long closeIndex = Long.MAX_VALUE;
-        for (long rest = core.role() == Role.LEADER ? core.membership().members() & ~(1L << selfId) : 0; rest != 0; rest &= rest - 1) {
-            final PeerProgress peer = core.peer(Long.numberOfTrailingZeros(rest));
-            index = Math.min(index, peer.match() + 1);
-            closeIndex = peer.hasCaughtUpSince(lastLookNs - FOLLOWER_LAG_MAX_NS) ? Math.min(closeIndex, peer.match() + 1) : closeIndex;
-        }
-        syncerRequests.followersNeedFrom(index);
-        syncerRequests.closeFollowersNeedFrom(closeIndex);
+        return work + rules.appendDue(lastLookNs) + peers.appendDue(lastLookNs);
     }
 
     private void publishPeers() {
-        positions.hasPeers.set(replicator != null && core.membership().members() != 1L << selfId ? 1 : 0);
+        positions.hasPeers.set(isMember && core.membership().members() != 1L << selfId ? 1 : 0);
     }
 
     /** The first entry of a term, by which this node says what log time is. */
     private int appendNoOp() {
-        final boolean isReady = replicator == null || clockKeeper.isKept(tail.timestampMs() - lastLookMs, lastLookNs);
+        final boolean isReady = !isMember || clockKeeper.isKept(tail.timestampMs() - lastLookMs, lastLookNs);
         final int work = isReady ? rules.appendNoOp() : 0;
         if (work > 0) {
             counts.leaderSinceMs.set(lastLookMs);
@@ -408,7 +319,7 @@ public final class SequencerAgent implements Agent {
     public long parkNs() {
         final long nowNs = nanoClock.nanoTime();
         // Heartbeats change none of these.
-        final long activity = tail.lastIndex() + committed + taken + core.term() + core.confirmedTicket() + replicator.bulkCount() +
+        final long activity = tail.lastIndex() + committed + taken + core.term() + core.confirmedTicket() + peers.bulkCount() +
             (remoteClients == null ? 0 : remoteClients.activityCount()) + control.submittedCount();
         if (activity != seenActivity) {
             seenActivity = activity;
@@ -422,20 +333,6 @@ public final class SequencerAgent implements Agent {
         return control;
     }
 
-    private int pursuePromise() {
-        if (!promiseRequested) {
-            syncerRequests.hardState.submit(new SyncerRequests.HardState(core.term(), core.vote()));
-            promiseRequested = true;
-            return 1;
-        }
-        if (syncerRequests.hardState.isDone()) {
-            promiseRequested = false;
-            core.onPromiseStored(syncerRequests.hardState.request().term(), syncerRequests.hardState.request().vote());
-            return 1;
-        }
-        return 0;
-    }
-
     /**
      * Tell the core what this disk holds, and publish what it commits.
      *
@@ -443,7 +340,7 @@ public final class SequencerAgent implements Agent {
      */
     public int advanceCommit() {
         final long durable = durability == Durability.GROUP ? log.durablePosition() : syncBarrier.heldPosition(syncerRequests);
-        if (durable != heldPosition || replicator != null && replicator.hasDamageChanged()) {
+        if (durable != heldPosition || peers.hasDamageChanged()) {
             heldPosition = durable;
             core.log().onDurable(WriteAheadLog.index(durable), WriteAheadLog.generation(durable));
         }
@@ -469,9 +366,7 @@ public final class SequencerAgent implements Agent {
         if (remoteClients != null) {
             remoteClients.close();
         }
-        if (replicator != null) {
-            replicator.close();
-        }
+        peers.close();
     }
 
     @Override

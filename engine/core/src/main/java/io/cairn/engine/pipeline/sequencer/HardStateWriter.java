@@ -1,0 +1,30 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import io.cairn.engine.pipeline.link.RequestSlot;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.raft.RaftCore;
+
+/** Asks the Syncer to persist Raft's hard state (term and vote), and notifies the Raft core when it is durable. Owner: the Sequencer. */
+final class HardStateWriter {
+    private final RaftCore core;
+    private final RequestSlot<SyncerRequests.HardState, Void> slot;
+    private boolean isRequested;
+
+    HardStateWriter(final RaftCore core, final RequestSlot<SyncerRequests.HardState, Void> slot) {
+        this.core = core;
+        this.slot = slot;
+    }
+
+    int doWork() {
+        if (!core.isPromisePending() || isRequested && !slot.isDone()) {
+            return 0;
+        }
+        if (isRequested) {
+            core.onPromiseStored(slot.request().term(), slot.request().vote());
+        } else {
+            slot.submit(new SyncerRequests.HardState(core.term(), core.vote()));
+        }
+        isRequested = !isRequested;
+        return 1;
+    }
+}
