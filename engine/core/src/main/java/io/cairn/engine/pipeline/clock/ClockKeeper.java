@@ -6,26 +6,28 @@ import io.cairn.engine.pipeline.link.SyncerRequests;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has the distance between log time and the wall clock written down, whenever it has changed, and before this member can lead by it. Owner: the
- * Sequencer; the Syncer writes.
+ * Persists the offset between log time and the wall clock whenever it changes, and before this member can become leader. Owner: the Sequencer; the
+ * Syncer performs the write.
  *
- * <p>Crash argument: a member that dies without having written the distance down cannot tell at its next start how long it was off. So it takes no
- * entry that could make it a leader before the distance is on the disk: not the first of a term of its own, and of another leader none that completes
- * what is committed. Entries before that one leave it behind the others, who do not vote for it. A distance by which it led, or followed, in a
- * cluster that never came to be says nothing about the next: as long as the log is empty it does not count, and it has left the disk before the first
- * entry of another member is taken. What is left is a crash in the milliseconds after such a member was brought up by a snapshot.
+ * <p>Crash argument: a member that crashes without a stored offset cannot tell at restart how long it was down. So until the offset is durable, the
+ * member appends no entry that could let it lead: neither the first entry of its own term, nor an entry that brings it up to the leader's commit
+ * index. Without those entries its log is behind, and the others refuse to vote for it.
+ *
+ * <p>An offset from a cluster whose bootstrap never completed is meaningless in the next cluster. It is ignored while the log is empty, and is erased
+ * from disk before the first entry from another member is accepted. One gap remains: a crash within milliseconds after such a member has caught up
+ * through a snapshot.
  */
 public final class ClockKeeper {
     private static final long CHANGE_MIN_MS = 250;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(10);
-    /** In a row, before the member goes on without. */
+    /** After this many consecutive failed writes, the member continues without a stored offset. */
     private static final int TRIES = 5;
 
     private final SyncerRequests requests;
     private long keptMs;
-    /** Whether a member with this log could tell how long it was off, or its disk does not let it. */
+    /** True once the offset is stored, or storing it has been given up. */
     private boolean isSettled;
-    /** Whether a distance that does not count any more may still be on the disk. */
+    /** True while an obsolete offset may still be on disk. */
     private boolean isForgetting;
     private boolean isAsked;
     private boolean isFailed;
@@ -33,21 +35,21 @@ public final class ClockKeeper {
     private long askedMs;
     private long notBeforeNs;
 
-    /** @param keptMs log time minus wall clock when this node ran last, or {@link ClockFile#UNKNOWN}. */
+    /** @param keptMs the stored offset (log time minus wall-clock time), or {@link ClockFile#UNKNOWN}. */
     public ClockKeeper(final SyncerRequests requests, final long keptMs) {
         this.requests = requests;
         this.keptMs = keptMs;
         isSettled = keptMs != ClockFile.UNKNOWN;
     }
 
-    /** Nothing is left in the log of what the distance was taken from. */
+    /** Discards the offset, because the log entries from which it was derived are gone. */
     public void forget() {
         isForgetting |= keptMs != ClockFile.UNKNOWN || isAsked && askedMs != ClockFile.UNKNOWN;
         isSettled = false;
         keptMs = ClockFile.UNKNOWN;
     }
 
-    /** @return false while a distance that was to be forgotten may still be on the disk. */
+    /** Erases a discarded offset from disk. Returns false until that is done. */
     public boolean isForgotten(final long nowNs) {
         if (isForgetting) {
             takeAnswer(nowNs);
@@ -59,9 +61,9 @@ public final class ClockKeeper {
     }
 
     /**
-     * By the clock: write down what has changed.
+     * Stores the offset if it has changed noticeably. Called periodically.
      *
-     * @param offsetMs log time minus wall clock, or {@link ClockFile#UNKNOWN}.
+     * @param offsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
      */
     public void onTime(final long offsetMs, final long nowNs) {
         takeAnswer(nowNs);
@@ -75,10 +77,10 @@ public final class ClockKeeper {
     }
 
     /**
-     * An entry is to be logged with which this member could come to lead.
+     * Ensures that an offset is stored before this member appends an entry that could let it lead.
      *
-     * @param offsetMs log time minus wall clock, as far as that entry tells.
-     * @return false while it has to wait for the disk.
+     * @param offsetMs that entry's log time minus wall-clock time.
+     * @return false while the entry must wait for the write.
      */
     public boolean isKept(final long offsetMs, final long nowNs) {
         if (!isSettled && isForgotten(nowNs)) {
@@ -96,7 +98,7 @@ public final class ClockKeeper {
         requests.clock.submit(offsetMs);
     }
 
-    /** A disk that does not take it is no reason to stop: whoever needs the disk more says what is wrong with it. */
+    /** Collects the result of a write. A failure is not fatal here; the log or the snapshots will report a faulty disk. */
     private void takeAnswer(final long nowNs) {
         if (!isAsked || !requests.clock.isDone()) {
             return;

@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a person is told of a wall clock that is far from log time. Expiry does not suffer from it, nor from setting it, but for a clock that is set
- * while the node is off.
+ * Builds the operator's warning about a wall clock that is far from log time. Neither that difference nor correcting the clock affects expiry, unless
+ * the clock is changed while the node is down.
  */
 public final class ClockNotice {
     private static final long FAR_MS = TimeUnit.SECONDS.toMillis(10);
@@ -15,17 +15,14 @@ public final class ClockNotice {
     private ClockNotice() {
     }
 
-    /**
-     * @param offsetMs log time minus wall clock.
-     * @return whether somebody should look at that clock.
-     */
+    /** Returns true if the offset (log time minus wall-clock time) is large enough to warrant a warning. */
     public static boolean isFar(final long offsetMs) {
         return offsetMs != ClockFile.UNKNOWN && Math.abs(offsetMs) >= FAR_MS;
     }
 
     /**
-     * @param offsetMs log time minus wall clock.
-     * @return one line; empty where the two are close. It changes as seldom as the distance in whole units.
+     * Returns a one-line warning for the offset (log time minus wall-clock time), or an empty string if it is small. The offset is rounded, so that
+     * the text rarely changes.
      */
     public static String of(final long offsetMs) {
         if (!isFar(offsetMs)) {

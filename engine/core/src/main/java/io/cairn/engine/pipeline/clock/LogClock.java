@@ -3,29 +3,27 @@ package io.cairn.engine.pipeline.clock;
 import io.cairn.engine.node.storage.ClockFile;
 
 /**
- * Log time, by which keys and sessions expire: the timestamp of an entry. It runs on the monotonic clock; the wall clock draws it towards itself by
- * no more than one part in {@link #CORRECTION}, so a step of the wall clock changes how long something lives by a thousandth at most.
+ * Keeps log time: the timestamp of entries, by which keys and sessions expire. Log time advances with the monotonic clock, and slews towards the wall
+ * clock by at most one part in {@link #CORRECTION}. A step of the wall clock therefore changes a time to live by at most 0.1%.
  *
- * <p>Where log time is taken from, and what can be wrong then:
+ * <p>The sources of log time, and their errors:
  * <ol>
- *   <li>A leader goes on from its own log time. Nothing to be wrong.</li>
- *   <li>A new leader goes on from what it heard: a member that follows takes the time of each entry that its leader has just written, and lets it run
- *       on. So log time loses what the last entry took to get here, and the new leader's wall clock, a day fast or not, has no say.</li>
- *   <li>A start knows neither how long the node was off nor who led meanwhile. The wall clock is the only witness: log time goes on from what it says
- *       now, plus how far log time was from it before ({@link ClockFile}). A clock that is wrong by the same amount before and
- *       after does no harm. One that was set while the node was off makes things live longer, or less long, by as much as it was set and no more than
- *       this once, since from then on log time runs on by itself.</li>
- *   <li>A member that never learned how far its wall clock is from log time does not ask that clock while there is a log to go on from: it could
- *       expire everything that others keep. What it was off for is lost then, and comes back with the first entry of a leader.</li>
- *   <li>What a member said while it led, or heard, counts only with the entries that say so. Once nothing of them is left in its log, since another
- *       leader began the cluster, that one's entries say what log time is, however old they are.</li>
+ * <li>A leader continues from its own log time, without error.</li>
+ * <li>A follower adopts the timestamp of each fresh entry from its leader and advances from there. If it becomes leader, log time loses only the
+ * transit time of the last entry, however wrong its wall clock is.</li>
+ * <li>After a restart, only the wall clock tells how long the node was down. Log time resumes at wall-clock time plus the stored offset
+ * ({@link ClockFile}), so a constant clock error is harmless. Changing the clock while the node is down shifts expiry once, by that amount.</li>
+ * <li>A member with a log but no stored offset ignores its wall clock, which could otherwise expire data that the others keep. Its log time lags by
+ * the downtime until a leader's first entry arrives.</li>
+ * <li>Log time is valid only together with the entries that established it. If those are truncated because another leader bootstrapped the cluster,
+ * that leader's entries set log time, however old they are.</li>
  * </ol>
- * It never goes behind an entry of this log, so a log whose times lie in the future is gone on with from there, at the pace of real time.
+ * Log time is never earlier than an entry in the log. If the log's timestamps lie in the future, log time continues from there in real time.
  *
- * <p>Owner thread: Sequencer. Time is an argument; this class reads no clock.
+ * <p>Owner: the Sequencer. This class reads no clock; times are passed in.
  */
 public final class LogClock {
-    /** One part in so many: twice what the clock of a machine drifts by at worst, and no more than a time to live can bear. */
+    /** Log time slews by at most one part in this many. That is twice the worst drift of a hardware clock, and negligible for a time to live. */
     static final int CORRECTION = 1_000;
 
     private static final long NS_PER_MS = 1_000_000L;
@@ -35,24 +33,26 @@ public final class LogClock {
     private final long keptOffsetMs;
     private final boolean isWallTrusted;
     private long timestampMs;
-    /** Of the newest entry in the log or the state. */
+    /** The timestamp of the newest entry in the log or the state. */
     private long lastEntryMs;
-    /** Of the millisecond that has begun. */
+    /** The fraction of the current millisecond that has elapsed. */
     private long partNs;
     private long wallMs;
     private long lastNs;
     private boolean isStarted;
     private boolean isKnown;
-    /** Whether log time was taken from entries that had not waited on their way here. */
+    /** True if log time comes from entries that are known not to have been delayed in transit. */
     private boolean isConfirmed;
-    /** The first of the entries that have agreed so far, and when it arrived; 0 for none. */
+    /** The timestamp and arrival time of the first in a series of consistent entries; 0 if there is none. */
     private long sampleMs;
     private long sampleNs;
 
     /**
-     * @param timestampMs  log time of the last entry, 0 for an empty log.
-     * @param keptOffsetMs log time minus wall clock when this node ran last, or {@link ClockFile#UNKNOWN}.
-     * @param isMember     whether others may know better.
+     * Creates the clock of a starting node.
+     *
+     * @param timestampMs the log time of the last entry; 0 for an empty log.
+     * @param keptOffsetMs the stored offset (log time minus wall-clock time), or {@link ClockFile#UNKNOWN}.
+     * @param isMember true in a cluster, where a leader may set the time.
      */
     public LogClock(final long timestampMs, final long keptOffsetMs, final boolean isMember) {
         this.timestampMs = timestampMs;
@@ -63,19 +63,18 @@ public final class LogClock {
         isWallTrusted = isKnown || timestampMs == 0;
     }
 
-    /** Nothing is left of the entries by which this member knew what log time is. Until the next one its own clocks have to do. */
+    /** Marks log time as unknown, because the entries that established it are gone. The local clocks advance it until the next entry arrives. */
     public void forget() {
         lastEntryMs = 0;
         isKnown = false;
     }
 
     /**
-     * Look at the clocks.
+     * Advances log time and returns it, in milliseconds since the epoch.
      *
-     * @param epochMs   wall clock.
-     * @param nowNs     monotonic clock.
-     * @param isLeading whether this node says what log time is.
-     * @return log time in milliseconds since the epoch.
+     * @param epochMs the wall-clock time.
+     * @param nowNs the monotonic time.
+     * @param isLeading true if this node is the leader, and so defines log time.
      */
     public long update(final long epochMs, final long nowNs, final boolean isLeading) {
         if (isStarted) {
@@ -102,10 +101,9 @@ public final class LogClock {
     }
 
     /**
-     * An entry of a leader is in the log now.
+     * Adjusts log time to an entry that was received from the leader.
      *
-     * @param entryMs log time of that entry.
-     * @param isNew   whether that leader has just written it, so that this is the time now; else it may be of any time in the past.
+     * @param isNew true if the leader has just written the entry, so that its timestamp is current. Otherwise it may be of any age.
      */
     public void onEntry(final long entryMs, final boolean isNew) {
         lastEntryMs = entryMs;
@@ -121,7 +119,10 @@ public final class LogClock {
         isKnown |= isNew;
     }
 
-    /** An entry that was new when it was sent may have been queued since. Entries from a queue arrive faster than they were written. */
+    /**
+     * Confirms log time once entries have kept pace with the local clock for a while. An entry that was fresh when sent may have been queued since,
+     * and queued entries arrive faster than they were written.
+     */
     private void confirm(final long entryMs) {
         if (isConfirmed && Math.abs(entryMs - timestampMs) <= AGREEMENT_MS) {
             return;
@@ -135,40 +136,39 @@ public final class LogClock {
     }
 
     /**
-     * The state of another member was installed. Where nothing else was heard, it says more than the wall clock here.
+     * Adjusts log time to an installed snapshot. If log time is unknown, the snapshot takes precedence over the local wall clock.
      *
-     * @param stateMs log time of the last entry that it includes.
+     * @param stateMs the log time of the snapshot's last entry.
      */
     public void onState(final long stateMs) {
         onEntry(Math.max(lastEntryMs, stateMs), false);
     }
 
-    /** Log time does not go back behind what is in the log. */
+    /** Raises log time to an entry's timestamp, if that is later. */
     public void atLeast(final long entryMs) {
         timestampMs = Math.max(timestampMs, entryMs);
     }
 
-    /** @return the latest log time. */
     public long timestampMs() {
         return timestampMs;
     }
 
-    /** @return the wall clock, when it was looked at last. */
+    /** Returns the wall-clock time of the last update. */
     public long wallMs() {
         return wallMs;
     }
 
-    /** @return how far log time is ahead of the wall clock, or {@link ClockFile#UNKNOWN} while nobody said what log time is. */
+    /** Returns log time minus wall-clock time, or {@link ClockFile#UNKNOWN} until log time is established. */
     public long offsetMs() {
         return isKnown ? timestampMs - wallMs : ClockFile.UNKNOWN;
     }
 
-    /** @return as {@link #offsetMs}, but unknown while old entries may be the reason why the wall clock seems ahead. */
+    /** Like {@link #offsetMs}, but returns unknown while delayed entries could explain why the wall clock seems ahead. */
     public long reportedOffsetMs() {
         return isConfirmed || timestampMs >= wallMs - AGREEMENT_MS ? offsetMs() : ClockFile.UNKNOWN;
     }
 
-    /** @return log time minus the monotonic clock, or {@link ClockFile#UNKNOWN}. */
+    /** Returns log time minus monotonic time, or {@link ClockFile#UNKNOWN}. */
     public long monotonicOffsetMs() {
         return isKnown && isStarted ? timestampMs - lastNs / NS_PER_MS : ClockFile.UNKNOWN;
     }

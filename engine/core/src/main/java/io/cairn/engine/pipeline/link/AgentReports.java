@@ -1,11 +1,11 @@
 package io.cairn.engine.pipeline.link;
 
 /**
- * Where agents say how they fare.
+ * Where the agents report counters, events and failures.
  *
- * @param counts     what they count, a field each with one writer.
- * @param statistics hear of what takes time, and of errors that the node survives.
- * @param failure    the one that it does not.
+ * @param counts the counters, each with one writer.
+ * @param statistics receives timings, and errors that the node survives.
+ * @param failure records the first fatal error.
  */
 public record AgentReports(PipelineCounts counts, EngineStatistics statistics, EngineFailure failure) {
 }

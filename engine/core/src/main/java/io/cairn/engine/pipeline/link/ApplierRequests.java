@@ -1,15 +1,14 @@
 package io.cairn.engine.pipeline.link;
 
 /**
- * What other agents and readers ask of the Applier, which does it between two entries: each a desk with one request at a time. Whoever asks signals
- * {@link #wakeup()} afterwards.
+ * The requests that the Applier serves between two entries. After making a request, the requester signals {@link #wakeup()}.
  *
- * @param snapshot  Snapshotter: freeze the state for a snapshot.
- * @param increment Snapshotter: freeze it for what is sent to another member.
- * @param install   Snapshotter and Sequencer: let a state that was received take the place of the one in use.
- * @param rebuild   take an older state in place of a damaged one.
- * @param views     any thread: freeze the state for those who read it.
- * @param digests   any thread: the digest at an entry that the log marks.
+ * @param snapshot freezes the state so that the Snapshotter can write a snapshot.
+ * @param increment freezes the state so that the Snapshotter can send an incremental snapshot to another member.
+ * @param install replaces the state with a snapshot received from another member.
+ * @param rebuild replaces a damaged state with an older one.
+ * @param views freezes the state for a read view; any thread may ask.
+ * @param digests computes the state's digest at a marked log entry; any thread may ask.
  */
 public record ApplierRequests(
     SnapshotHandover snapshot,
@@ -19,7 +18,6 @@ public record ApplierRequests(
     ViewMailbox views,
     DigestMailbox digests,
     Wakeup wakeup) {
-    /** Nothing is asked yet. */
     public ApplierRequests(final Wakeup wakeup) {
         this(
             new SnapshotHandover(), new SnapshotHandover(), new InstallHandover(), new RebuildHandover(), new ViewMailbox(), new DigestMailbox(),

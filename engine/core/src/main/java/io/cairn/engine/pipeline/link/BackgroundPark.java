@@ -3,11 +3,11 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.wal.WriteAheadLog;
 
 /**
- * How long a background agent parks: briefly while it is busy or the log grows, then twice as long each time. One entry now and then, such as a
- * tick, does not count as growth. Owned by the agent's thread.
+ * Computes the park timeout of a background agent. The timeout is minimal while the agent is busy or the log is growing, and otherwise doubles after
+ * each park. Occasional entries, such as ticks, do not count as growth. Owner: the agent's thread.
  */
 public final class BackgroundPark {
-    /** Entries during one park that count as load. */
+    /** The log counts as growing if at least this many entries are appended during one park. */
     private static final int LOAD_ENTRIES = 4;
 
     private final WriteAheadLog log;
@@ -24,8 +24,9 @@ public final class BackgroundPark {
     }
 
     /**
-     * @param isBusy whether the agent waits for something that will not wake it.
-     * @return the limit of the next park.
+     * Returns the timeout of the next park.
+     *
+     * @param isBusy true if the agent is polling for an event that sends no wake-up.
      */
     public long nextNs(final boolean isBusy) {
         final long index = log.lastIndex();

@@ -4,8 +4,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Suspends yielding while a busy thread shares the core. Each yield then gives away a whole time slice, whereas a thread that sleeps gets the core
- * back as soon as it is woken. Any thread; a lost update costs one yield more or less.
+ * Spins and yields for threads that wait. {@link #pause} is a complete backoff for a caller that receives no wake-up. {@link #tryYield} is the
+ * yielding step for threads that can park until they are signalled.
+ *
+ * <p>An instance suspends yielding while a busy thread shares the core. Each yield would then give away a whole time slice, whereas a parked thread
+ * gets the core back as soon as it is woken. Threads may share an instance; a lost update costs at most one yield.
  */
 public final class Backoff {
     static final int SPINS = 200;
@@ -15,10 +18,10 @@ public final class Backoff {
     private static final int YIELDS = 200;
     private static final long PARK_NS = TimeUnit.MICROSECONDS.toNanos(50);
     private static final long TIME_SLICE_NS = TimeUnit.MICROSECONDS.toNanos(1_500);
-    /** A lost time slice outweighs so many quick yields. */
+    /** One lost time slice outweighs this many quick yields. */
     private static final int LOSS = 8;
     private static final int DEBT_MAX = 3 * LOSS;
-    /** An invoked media driver counts bytes as its work. */
+    /** The work count that indicates a bulk load. A media driver in invoker mode reports bytes as its work count. */
     private static final int BULK_WORK = 16 << 10;
 
     private int debt;
@@ -26,8 +29,10 @@ public final class Backoff {
     private long suspensionNs;
 
     /**
-     * @param idleCount how often there was nothing yet.
-     * @return the next count.
+     * Waits for one step: spins at first, then yields, then parks briefly.
+     *
+     * @param idleCount the result of the previous call, or 0 at the start of a wait.
+     * @return the count to pass to the next call.
      */
     public static int pause(final int idleCount) {
         if (idleCount < SPINS) {
@@ -40,7 +45,7 @@ public final class Backoff {
         return idleCount + 1;
     }
 
-    /** @return false if the thread did not yield, and should sleep instead. */
+    /** Yields, unless yielding is suspended. Returns false if the thread should park instead. */
     public boolean tryYield() {
         final long startNs = System.nanoTime();
         if (!allows(startNs)) {
@@ -55,7 +60,7 @@ public final class Backoff {
         return suspensionNs == 0 || nowNs - lostNs >= suspensionNs;
     }
 
-    /** Under a bulk load a lost time slice only makes the next batch larger, and sleeping would lower the throughput. */
+    /** Resumes yielding under a bulk load. A lost time slice then only enlarges the next batch, whereas parking would lower the throughput. */
     void onWork(final int workCount) {
         if (workCount >= BULK_WORK) {
             debt = 0;

@@ -3,26 +3,30 @@ package io.cairn.engine.pipeline.link;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads that are inside a blocking command of one client, where callers run the fsync. Those without a command in flight have their reply and
- * are waking up, and most of them will send another. A caller that sees several of them parks without running the engine, so that the last ones
- * append and fsync for all. If those leave without another command, the very last wakes the engine's thread.
- * <p>
- * Any thread. This only chooses when an fsync begins. The count in flight may be stale, so a wake-up can be missed; the engine's thread then finds
- * the commands by itself, because it parks for a millisecond at a time while the node is in use.
+ * Counts a client's threads that are inside a blocking command, so that they can share one fsync when callers run the engine. A counted thread with
+ * no command in flight has its reply, is waking up, and will probably send another command. A caller that sees several such threads parks without
+ * running the engine, and the last ones append and fsync for everyone. If those return without another command, the very last wakes the engine's
+ * thread.
+ *
+ * <p>Thread safe. This class affects only when an fsync begins. The in-flight count may be stale, so a wake-up can be missed. The engine's thread
+ * then finds the commands within a millisecond, its park timeout on an active node.
  */
 public final class BlockedCallers {
-    /** The last caller but one begins the group, so that the last need not wake the engine's thread as it returns. */
+    /**
+     * A caller defers only if at least this many others are waking up. With 2, the second to last caller starts the group commit, so the last one
+     * need not wake the engine's thread.
+     */
     private static final int WAKING_MIN = 2;
 
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean isDeferred;
 
-    /** A caller begins to wait for its command. */
+    /** Counts a caller that starts to wait for its command. */
     public void enter() {
         count.incrementAndGet();
     }
 
-    /** @return true if the caller may park and leave its command to those that are waking up; else it must run or wake the engine. */
+    /** Returns true if the caller may park and leave its command to the callers that are waking up. Otherwise it must run or wake the engine. */
     public boolean tryDefer(final int inFlight) {
         final boolean defers = count.get() - inFlight >= WAKING_MIN;
         if (isDeferred != defers) {
@@ -31,7 +35,7 @@ public final class BlockedCallers {
         return defers;
     }
 
-    /** A caller returns. @return true if it must wake the engine, because commands were left to it. */
+    /** Counts a caller out. Returns true if it must wake the engine, because other callers have deferred their commands to it. */
     public boolean leave(final int inFlight) {
         if (count.decrementAndGet() > inFlight || !isDeferred) {
             return false;

@@ -7,10 +7,11 @@ import org.agrona.concurrent.ringbuffer.RecordDescriptor;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /**
- * The engine's end of one client: where its replies go. Sequencer (refusals) and Applier (outcomes) write, the client reads.
+ * The engine's side of a client connection, including the reply ring. The Sequencer writes refusals to the ring, the Applier writes results, and the
+ * client reads both.
  */
 public final class ClientChannel {
-    /** A small reply may leave this much unused at the end of the ring. */
+    /** The most padding that a small reply can waste when the ring wraps. */
     private static final int WRAP_BYTES = 128;
 
     private final int id;
@@ -18,11 +19,11 @@ public final class ClientChannel {
     private final int smallReservedBytes;
     private final int bodyBytesMax;
 
-    /** Owner: Sequencer. Index of the last command of this client that was appended: a later query of the same client sees it. */
+    /** The index of this client's last appended command. The client's later queries wait for it, so it reads its own writes. Owner: the Sequencer. */
     private long lastAppendedIndex;
     private volatile Runnable listener;
     private volatile String cause;
-    /** Set by the registry before the channel is handed out; null for the channel of a remote client. */
+    /** Set by the registry before the channel is published. Null if the channel was created outside a registry. */
     private ClientRegistry registry;
     private boolean isSignalled = true;
     private DirectCommand direct;
@@ -31,21 +32,17 @@ public final class ClientChannel {
 
     private final Position backPressured = new Position(0);
 
-    /**
-     * @param id                 slot in the registry.
-     * @param replies            the ring the client polls.
-     * @param smallReservedBytes of it, kept for small replies.
-     */
+    /** Creates a channel outside a registry. Its producer is not required to call {@link #signal()}. */
     public ClientChannel(final int id, final RingBuffer replies, final int smallReservedBytes) {
         this(id, replies, smallReservedBytes, Integer.MAX_VALUE);
         isSignalled = false;
     }
 
     /**
-     * @param id                 slot in the registry.
-     * @param replies            the ring the client polls.
-     * @param smallReservedBytes of it, kept for small replies.
-     * @param carriedBytesMax    longest body that gets from the ring to the client.
+     * Creates a channel whose producer calls {@link #signal()} after writing replies.
+     *
+     * @param smallReservedBytes how much of the ring is reserved for small replies.
+     * @param carriedBytesMax the longest reply body that the transport can deliver to the client.
      */
     public ClientChannel(final int id, final RingBuffer replies, final int smallReservedBytes, final int carriedBytesMax) {
         this.id = id;
@@ -54,27 +51,25 @@ public final class ClientChannel {
         bodyBytesMax = Math.min(carriedBytesMax, replies.maxMsgLength() - ReplyDescriptor.HEADER_LENGTH);
     }
 
-    /** @return the longest body that this client can ever be given. */
+    /** The longest reply body that this client can receive. */
     public int bodyBytesMax() {
         return bodyBytesMax;
     }
 
-    /** @return slot in the registry. */
     public int id() {
         return id;
     }
 
-    /** @return the ring the client polls. */
     public RingBuffer replies() {
         return replies;
     }
 
-    /** The client has left. A reply that is written now, and a look for one, find an empty ring. */
+    /** Frees the ring's memory after the client has disconnected. A late writer or reader safely sees an empty ring. */
     public void release() {
         RingMemory.release(replies.buffer());
     }
 
-    /** Client: a request was turned away because the ring or the window was full. */
+    /** Counts a request that was rejected because the ingress ring or the in-flight window was full. Called by the client. */
     public void onBackPressured() {
         backPressured.set(backPressured.getPlain() + 1);
     }
@@ -92,10 +87,8 @@ public final class ClientChannel {
     }
 
     /**
-     * @return true when a body this long may be sent without taking the room that small replies were promised. A record that does not fit
-     * before the end of the ring leaves up to its own length there unused and goes to the start, so that it may take twice its length.
-     *
-     * @param bodyLength in bytes.
+     * Returns true if a body of this many bytes fits without using the space reserved for small replies. A record can take up to twice its length,
+     * because a record that does not fit at the end of the ring leaves padding there.
      */
     public boolean admitsBody(final int bodyLength) {
         if (bodyLength <= ReplyDescriptor.SMALL_BODY_MAX) {
@@ -107,7 +100,7 @@ public final class ClientChannel {
             (long)replies.capacity() - replies.size() - 2 * recordLength - WRAP_BYTES >= smallReservedBytes;
     }
 
-    /** @param value run by the producer's thread on {@link #signal()}; must neither block nor run application code. */
+    /** Sets the callback that {@link #signal()} runs on the producer's thread. It must not block or run application code. */
     public void listener(final Runnable value) {
         listener = value;
         if (registry != null) {
@@ -115,37 +108,37 @@ public final class ClientChannel {
         }
     }
 
-    /** @param value set before the channel is handed out; null if the client's callers poll for replies under any load. */
+    /** Call before the channel is published. With null, the client's callers poll for replies under any load. */
     public void loadGauge(final LoadGauge value) {
         loadGauge = value;
     }
 
-    /** @return true if a caller should park instead of polling through an fsync or a round trip. */
+    /** Returns true if a caller should park instead of polling during an fsync or a round trip. */
     public boolean isLoadLight() {
         return loadGauge != null && loadGauge.isLight();
     }
 
-    /** @return false for a channel that the application built, whose producer may never call {@link #signal()}. */
+    /** Returns false for a channel created by the application, whose producer may never call {@link #signal()}. */
     public boolean isSignalled() {
         return isSignalled;
     }
 
-    /** @return null unless the client's threads may run the engine. */
+    /** Returns the client's reusable direct command, or null if its threads may not run the engine. */
     public DirectCommand direct() {
         return direct;
     }
 
-    /** Before the channel is handed out. */
+    /** Call before the channel is published. */
     public void direct(final DirectCommand value) {
         direct = value;
     }
 
-    /** @return null unless the client's threads run the fsync, and group commit waits for them. */
+    /** Returns the count of blocked callers, or null unless the client's threads run the fsync and group commit waits for them. */
     public BlockedCallers blockedCallers() {
         return blockedCallers;
     }
 
-    /** Before the channel is handed out. */
+    /** Call before the channel is published. */
     public void blockedCallers(final BlockedCallers value) {
         blockedCallers = value;
     }
@@ -154,7 +147,7 @@ public final class ClientChannel {
         registry = value;
     }
 
-    /** @return why the members do not serve this remote client, if one of them said so; else null. */
+    /** Returns the reason that a member gave for refusing this remote client, or null if there is none. */
     public String cause() {
         return cause;
     }
@@ -163,7 +156,7 @@ public final class ClientChannel {
         cause = value;
     }
 
-    /** Producer, between two duty cycles: replies were written, or none will be any more. */
+    /** Notifies the listener that replies are available or that the engine has stopped. The producer calls this between duty cycles. */
     public void signal() {
         final Runnable current = listener;
         if (current != null) {

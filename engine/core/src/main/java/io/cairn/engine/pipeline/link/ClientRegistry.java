@@ -13,8 +13,8 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * A bounded table of clients. Registering and closing are control-path calls of any thread; looking up is done per message by Sequencer and
- * Applier. Ids are slots with a generation above them, so that a reply to a client that has left never reaches its successor.
+ * A bounded table of connected clients. Any thread may register or unregister a client; the Sequencer and the Applier look one up for each message. A
+ * client id combines a slot with a generation, so a late reply never reaches the next client in the same slot.
  */
 public final class ClientRegistry {
     private static final int SLOT_BITS = 10;
@@ -29,9 +29,11 @@ public final class ClientRegistry {
     private long backPressuredBefore;
 
     /**
-     * @param clientsMax     most clients at once, up to 1,024.
-     * @param replyRingBytes size of each reply ring, a power of two.
-     * @param isOneWriter    true when Sequencer and Applier share a thread: a ring for one writer is cheaper on both ends.
+     * Creates an empty registry.
+     *
+     * @param clientsMax the most clients connected at once, up to 1,024.
+     * @param replyRingBytes the size of each reply ring, a power of two.
+     * @param isOneWriter true if the Sequencer and the Applier share a thread, which allows cheaper single-producer rings.
      */
     public ClientRegistry(final int clientsMax, final int replyRingBytes, final boolean isOneWriter) {
         if (clientsMax < 1 || clientsMax > 1 << SLOT_BITS) {
@@ -42,20 +44,18 @@ public final class ClientRegistry {
         this.isOneWriter = isOneWriter;
     }
 
-    /**
-     * @param inFlightMax requests the client will keep in flight; their small replies always find room.
-     * @throws EngineException when the table is full.
-     * @throws IllegalArgumentException when the window does not fit the reply ring.
-     */
+    /** Registers a client in this process. See {@link #register(int, int)}. */
     public ClientChannel register(final int inFlightMax) {
         return register(inFlightMax, Integer.MAX_VALUE);
     }
 
     /**
-     * @param inFlightMax     requests the client will keep in flight; their small replies always find room.
-     * @param carriedBytesMax longest body of a reply that gets from the ring to the client.
-     * @throws EngineException when the table is full.
-     * @throws IllegalArgumentException when the window does not fit the reply ring.
+     * Registers a client and allocates its reply ring.
+     *
+     * @param inFlightMax the most requests that the client keeps in flight; the ring reserves a small reply for each.
+     * @param carriedBytesMax the longest reply body that the transport can deliver to the client.
+     * @throws EngineException if the table is full.
+     * @throws IllegalArgumentException if the reply ring is too small for {@code inFlightMax}.
      */
     public synchronized ClientChannel register(final int inFlightMax, final int carriedBytesMax) {
         final long reserved = (long)inFlightMax * SMALL_SLOT_BYTES;
@@ -79,9 +79,7 @@ public final class ClientRegistry {
         throw new EngineException("all " + channels.length() + " clients of this engine are in use: close one first");
     }
 
-    /**
-     * @param channel a client that has left. Replies still on their way to it are dropped.
-     */
+    /** Removes a client and frees its reply ring. Its outstanding replies are dropped. */
     public synchronized void unregister(final ClientChannel channel) {
         final int slot = channel.id() & SLOT_MASK;
         if (channels.get(slot) == channel) {
@@ -94,7 +92,7 @@ public final class ClientRegistry {
         }
     }
 
-    /** @return clients connected. Any thread. */
+    /** Returns the number of connected clients. Any thread may call this. */
     public int count() {
         int count = 0;
         for (int slot = 0; slot < channels.length(); slot++) {
@@ -103,7 +101,7 @@ public final class ClientRegistry {
         return count;
     }
 
-    /** @return bytes waiting in all reply rings. Any thread. */
+    /** Returns the unread bytes in all reply rings. Any thread may call this. */
     public long replyDepthBytes() {
         long bytes = 0;
         for (int slot = 0; slot < channels.length(); slot++) {
@@ -113,7 +111,7 @@ public final class ClientRegistry {
         return bytes;
     }
 
-    /** @return requests turned away by full rings and windows, of the clients that are and were connected. Any thread. */
+    /** Returns how many requests of current and former clients were back-pressured. Any thread may call this. */
     public synchronized long backPressuredCount() {
         long count = backPressuredBefore;
         for (int slot = 0; slot < channels.length(); slot++) {
@@ -134,7 +132,7 @@ public final class ClientRegistry {
         listening = more;
     }
 
-    /** @return the {@link BlockedCallers} of all clients. Any thread. */
+    /** Returns the number of threads inside a blocking command, over all clients. Any thread may call this. */
     public int blockedCallerCount() {
         int count = 0;
         for (final ClientChannel channel : listening) {
@@ -143,7 +141,7 @@ public final class ClientRegistry {
         return count;
     }
 
-    /** After a duty cycle: signals the listeners that have replies. Any thread. */
+    /** Notifies the listeners of clients with unread replies. Called after a duty cycle, on any thread. */
     public void signalReplies() {
         for (final ClientChannel channel : listening) {
             if (channel.replies().size() > 0) {
@@ -152,7 +150,7 @@ public final class ClientRegistry {
         }
     }
 
-    /** After the engine has stopped or failed: signals every listener. Any thread. */
+    /** Notifies every listener that the engine has stopped or failed. Any thread may call this. */
     public void signalEnd() {
         for (final ClientChannel channel : listening) {
             channel.signal();

@@ -6,11 +6,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Who drives, where threads of the application do: one at a time. A cycle takes the lock and leaves it again, for the price of one exchange that
- * nobody contends for, and who closes the engine takes it for good before anything is unmapped.
+ * Lets one thread at a time run the engine when application threads can run it. Each duty cycle takes and releases the lock, normally with one
+ * uncontended compare-and-set. Closing the engine takes the lock permanently before any memory is unmapped.
  *
- * <p>Where the engine has a thread as well, that one sleeps while callers drive, and comes when it is called ({@link Wakeup}). It may find the lock
- * taken then, and sleeps again: so the caller who leaves looks whether the lock is wanted, and calls once more where something is left to do.
+ * <p>If the engine also has its own thread, that thread parks while callers run the engine, until a {@link Wakeup} signals it. If it then finds the
+ * lock taken, it parks again. A caller that releases the lock therefore checks whether the engine's thread was signalled, and signals it again if
+ * work remains.
  */
 public final class CombinerLock {
     private static final VarHandle DRIVER;
@@ -27,22 +28,22 @@ public final class CombinerLock {
     @SuppressWarnings("unused")
     private volatile Thread driver;
     private volatile boolean isWanted;
-    /** Written by who has the lock, read by others now and then. */
+    /** The number of duty cycles run by callers. Written under the lock; other threads read it without synchronization. */
     private long lentCount;
-    /** Of the engine's thread. */
+    /** The value of {@link #lentCount} that the engine's thread last saw. */
     private long seenCount;
 
-    /** @return false while another thread drives, this one does already, or nobody may any more. */
+    /** Tries to take the lock. Returns false if any thread holds it, including this one, or if the engine is closed. */
     public boolean take() {
         return driver == null && DRIVER.compareAndSet(this, (Thread)null, Thread.currentThread());
     }
 
-    /** After a cycle of the thread that took it. */
+    /** Releases the lock after a duty cycle. */
     public void leave() {
         DRIVER.setRelease(this, (Thread)null);
     }
 
-    /** A caller takes it, from the engine's own thread. @return as {@link #take()}. */
+    /** Like {@link #take()}, but also counts the duty cycle as one run by a caller. */
     public boolean borrow() {
         if (!take()) {
             return false;
@@ -51,28 +52,28 @@ public final class CombinerLock {
         return true;
     }
 
-    /** After a cycle of a caller. @return true where the engine's thread came for it meanwhile. */
+    /** Releases the lock after a caller's duty cycle. Returns true if the engine's thread was signalled and is still waiting for the lock. */
     public boolean giveBack() {
         DRIVER.setRelease(this, (Thread)null);
         VarHandle.fullFence();
         return isWanted;
     }
 
-    /** The engine's thread is called, and is to have the lock. */
+    /** Records that the engine's thread has been signalled and needs the lock. */
     void want() {
         if (!isWanted) {
             isWanted = true;
         }
     }
 
-    /** @return true where the engine's thread was called and did not drive since. */
+    /** Returns true if the engine's thread was signalled and has not run a duty cycle since. */
     public boolean isWanted() {
         return isWanted;
     }
 
-    /** The engine's thread takes it back. @return false while a caller drives, who will call it where something is left. */
+    /** Tries to take the lock for the engine's thread. Returns false if a caller holds it; that caller signals again if work remains. */
     public boolean takeBack() {
-        // Before the cycle: what is asked for in the middle of it asks again.
+        // The flag is read and cleared before the duty cycle, so that a signal during the cycle sets it again.
         final boolean wasWanted = isWanted;
         if (!take()) {
             return false;
@@ -83,14 +84,14 @@ public final class CombinerLock {
         return true;
     }
 
-    /** The engine's thread asks. @return true where callers drove since it did so last. */
+    /** Returns true if a caller has run the engine since the last call of this method. Only the engine's thread calls this. */
     public boolean wasLent() {
         final boolean wasLent = lentCount != seenCount;
         seenCount = lentCount;
         return wasLent;
     }
 
-    /** @return how often a caller took it, roughly: another thread may be counting. */
+    /** Returns the number of duty cycles run by callers. The value may be stale. */
     public long lentCount() {
         return lentCount;
     }
@@ -100,17 +101,16 @@ public final class CombinerLock {
         return current != null && current != thread;
     }
 
-    /** @return true where no thread drives at the moment. */
     public boolean isFree() {
         return driver == null;
     }
 
-    /** @return true in the middle of a cycle of this thread. */
+    /** Returns true if the current thread holds the lock. */
     public boolean isMine() {
         return Thread.currentThread() == driver;
     }
 
-    /** Waits for the end of another thread's cycle; from then on the lock is the caller's. */
+    /** Waits for the current duty cycle to end, then takes the lock permanently. */
     public void keep() {
         while (!isMine() && !take()) {
             LockSupport.parkNanos(this, WAIT_NS);

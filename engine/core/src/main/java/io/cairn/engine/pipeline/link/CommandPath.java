@@ -5,13 +5,13 @@ import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
 
 /**
- * What joins clients, Sequencer and Applier on the way of a request to its answer.
+ * The structures that carry a request from a client through the Sequencer and the Applier, and the reply back.
  *
- * @param ingress   requests of this process: any number of clients to the Sequencer.
- * @param remote    those of other processes; null where none is served.
- * @param pending   who waits for an entry that is logged and not applied.
- * @param admission pages of the state that are promised to such entries.
- * @param positions how far each agent is.
+ * @param ingress carries requests from all clients in this process to the Sequencer.
+ * @param remote supplies requests from other processes; null if the node serves none.
+ * @param pending records which client waits for each entry that is appended but not yet applied.
+ * @param admission reserves state pages for those entries.
+ * @param positions publishes the progress of each agent.
  */
 public record CommandPath(
     ManyToOneRingBuffer ingress,

@@ -11,10 +11,10 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Digests at entries that the log marks: every member takes its own exactly there, however fast it applies. The Applier pins the state at a mark and
- * goes on; a thread that lives for as long as there is one to compute walks it. The newest few are kept.
+ * Computes and stores digests of the state at marked log entries, so that all members digest the state at the same index. The Applier pins the state
+ * at a mark and continues. A background thread, which exists only while there is work, scans the pinned state. The most recent results are kept.
  *
- * <p>Thread safe. Called for a mark and a question only.
+ * <p>Thread safe. Used only for marks and digest requests, so it may lock and allocate.
  */
 public final class DigestMailbox {
     private static final int KEPT = 16;
@@ -27,9 +27,9 @@ public final class DigestMailbox {
     private boolean isClosed;
 
     /**
-     * The digest at a mark.
+     * The digest of the state at a marked entry.
      *
-     * @param refusal why there is none; empty if there is one.
+     * @param refusal why the digest could not be computed; empty on success.
      */
     public record Result(long index, long value, String refusal) {
     }
@@ -37,16 +37,16 @@ public final class DigestMailbox {
     private record Due(ReadView view, ToLongFunction<ReadView> digest) {
     }
 
-    /** Somebody who asked for what is not known yet. */
+    /** A request for a digest that has not been computed yet. */
     private record Waiting(long index, Consumer<Result> answer) {
     }
 
-    /** Applier: is there room for another? */
+    /** Returns true if another digest can be queued. Called by the Applier. */
     public synchronized boolean takes() {
         return !isClosed && due.size() < VIEWS_MAX;
     }
 
-    /** Applier: the state at a mark, pinned, and how its digest is computed. */
+    /** Queues the digest of a pinned state, and takes ownership of the view. Called by the Applier. */
     public synchronized void take(final ReadView view, final ToLongFunction<ReadView> digest) {
         if (isClosed) {
             view.close();
@@ -62,7 +62,7 @@ public final class DigestMailbox {
         }
     }
 
-    /** Applier: the state at this mark has no digest. */
+    /** Records why no digest can be computed at this index. */
     public void refuse(final long index, final String reason) {
         publish(new Result(index, 0, reason));
     }
@@ -104,9 +104,9 @@ public final class DigestMailbox {
     }
 
     /**
-     * Ask for the digest at a mark.
+     * Requests the digest at a marked entry.
      *
-     * @param answer called once, at once or when it is known, on any thread; never where this member does not take it.
+     * @param answer called once, on any thread, when the result is known; never called if this member skips the digest.
      */
     public synchronized void ask(final long index, final Consumer<Result> answer) {
         for (final Result one : known) {
@@ -121,7 +121,7 @@ public final class DigestMailbox {
         waiting.add(new Waiting(index, answer));
     }
 
-    /** Nothing more is taken; what is pinned is let go. */
+    /** Stops accepting digests and closes the queued views. */
     public synchronized void close() {
         isClosed = true;
         due.forEach(one -> one.view().close());

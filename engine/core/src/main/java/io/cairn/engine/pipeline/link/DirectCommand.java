@@ -7,13 +7,13 @@ import org.agrona.DirectBuffer;
 import java.util.function.Consumer;
 
 /**
- * A command that its caller passes to the Sequencer as an argument, because it runs the engine's duty cycle itself. The reply comes back the same way
- * if it has no body and is known in that cycle; any other takes the reply ring.
- * <p>
- * The entry is admitted, logged, committed and applied like one from the ingress ring, so recovery cannot tell them apart. A command that was not
- * taken has left no trace.
- * <p>
- * Owner: the client's thread. The agents see it only during {@link #tryRun}.
+ * A command that bypasses the ingress ring: its caller runs the engine's duty cycle and passes the command straight to the Sequencer. The reply is
+ * returned the same way if it has no body and is ready within that cycle. Other replies use the reply ring.
+ *
+ * <p>The entry is admitted, logged, committed and applied like any other, so recovery is unaffected. A command that was not accepted has no side
+ * effects.
+ *
+ * <p>Owner: the client's thread. The agents access it only during {@link #tryRun}.
  */
 public final class DirectCommand {
     private final int clientId;
@@ -35,10 +35,11 @@ public final class DirectCommand {
     }
 
     /**
-     * Only while the client has nothing else in flight, and after {@link StackGuard#isEnoughForDirect}.
+     * Tries to submit a command by running one duty cycle. The client must have nothing else in flight, and must have checked
+     * {@link StackGuard#isEnoughForDirect}.
      *
-     * @param buffer with the session header and the command, from offset 0.
-     * @return false if the command has to take the ingress ring.
+     * @param buffer holds the session header and the command, from offset 0.
+     * @return false if the command must be sent through the ingress ring instead.
      */
     public boolean tryRun(final long id, final DirectBuffer buffer, final int payloadLength) {
         if (payload != buffer) {
@@ -51,7 +52,8 @@ public final class DirectCommand {
         try {
             engine.accept(this);
         } catch (final RuntimeException | VirtualMachineError ex) {
-            // The cycle also signals other clients. If that failed this call, the next one would reuse its sequence number and get its reply.
+            // The cycle can also throw while signalling other clients. An accepted command must not fail for that reason, or the next command would
+            // reuse its sequence number and receive its reply.
             if (!isTaken) {
                 throw ex;
             }
@@ -59,16 +61,15 @@ public final class DirectCommand {
         return isTaken;
     }
 
-    /** Sequencer. @return false if the command cannot be taken now. */
+    /** Offers the command to the Sequencer. Returns false if it cannot be accepted now. */
     public boolean offerTo(final RequestSource.Sink sink) {
-        // If the sink throws, the command may be in the log.
+        // Set first, because the command may already be in the log if the sink throws.
         isTaken = true;
         final int crc = Crc32c.compute(payload, 0, length);
         isTaken = sink.take(IngressDescriptor.COMMAND, clientId, correlationId, IngressDescriptor.FLAG_SESSION, crc, payload, 0, length);
         return isTaken;
     }
 
-    /** Sequencer. */
     public void onLogged(final long index) {
         entryIndex = index;
     }
@@ -77,14 +78,13 @@ public final class DirectCommand {
         return entryIndex;
     }
 
-    /** Applier. */
     public void onReply(final long index, final int replyStatus) {
         replyIndex = index;
         status = replyStatus;
         hasReply = true;
     }
 
-    /** @return true once after {@link #onReply}. */
+    /** Returns true if the Applier has delivered a reply since the last call. */
     public boolean takeReply() {
         final boolean hadReply = hasReply;
         hasReply = false;

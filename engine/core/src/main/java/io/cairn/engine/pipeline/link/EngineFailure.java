@@ -2,22 +2,18 @@ package io.cairn.engine.pipeline.link;
 
 import java.util.function.Consumer;
 
-/**
- * The first error that the node must not survive. Any thread may report and read; the first report stays.
- */
+/** Records the node's first fatal error. Later errors are ignored. Thread safe. */
 public final class EngineFailure {
     private final HeapWait heap = new HeapWait();
     private final Consumer<Throwable> handler;
     private volatile Throwable first;
 
-    /**
-     * @param handler told of the first error, once, on the thread that met it; what it throws is kept beside the error.
-     */
+    /** @param handler called once with the first error, on the thread that reported it. Anything it throws is added as a suppressed exception. */
     public EngineFailure(final Consumer<Throwable> handler) {
         this.handler = handler;
     }
 
-    /** Never throws. @return true for the first report. */
+    /** Reports a fatal error without ever throwing. Returns true if it is the first. */
     public boolean report(final Throwable cause) {
         if (!record(cause)) {
             return false;
@@ -31,7 +27,7 @@ public final class EngineFailure {
         return true;
     }
 
-    /** Not by compare-and-set: the JVM allocates when it first runs one, and the cause may be a full heap. */
+    /** Uses a monitor because the JVM allocates when it first links a compare-and-set, and the error may be a full heap. */
     private synchronized boolean record(final Throwable cause) {
         if (first != null) {
             return false;
@@ -46,21 +42,20 @@ public final class EngineFailure {
                 cause.addSuppressed(other);
             }
         } catch (final OutOfMemoryError ex) {
-            // The cause is on record.
+            // The heap is full, so drop the secondary error. The original one is already recorded.
         }
     }
 
-    /** Before cleaning up: if the engine ran out of memory, waits a limited time for the heap to have room. */
+    /** If the engine ran out of memory, waits a limited time for free heap. Call it before cleaning up. */
     public void awaitHeap() {
         heap.awaitAfter(first);
     }
 
-    /** @return the first error reported, or null while there is none. */
+    /** Returns the first reported error, or null if there is none. */
     public Throwable cause() {
         return first;
     }
 
-    /** @return true once an error was reported. */
     public boolean isFailed() {
         return first != null;
     }

@@ -4,87 +4,79 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.plan.Reason;
 
 /**
- * What the agents report as it happens; everything that is a position is read from the positions instead. Each method is called by one agent
- * and must neither block nor allocate.
+ * Receives events from the agents. Values that are published as positions are polled instead. Methods run on the reporting agent's thread, and must
+ * not block or allocate.
  */
 public interface EngineStatistics {
-    /**
-     * Syncer: a group was forced.
-     *
-     * @param entries entries it covered.
-     */
+    /** The Syncer has fsynced a group of entries. */
     void onForce(long durationNs, int entries);
 
-    /** Snapshotter: a snapshot was decided on. */
+    /** The Snapshotter has decided to take a snapshot. */
     void onSnapshotBegun(Reason reason);
 
-    /** Snapshotter: it compacts without a request. */
+    /** The Snapshotter has started an automatic compaction. */
     default void onCompactionBegun(final Reason reason) {
     }
 
-    /** Snapshotter: the fallback was given up for lack of space, or is kept again. */
+    /** The Snapshotter has dropped the fallback snapshot for lack of disk space, or has resumed keeping one. */
     default void onFallback(final boolean isDropped, final long freeBytes) {
     }
 
-    /** Snapshotter: commands that may add to the state are refused from now on, or are accepted again. */
+    /** The Snapshotter has found the volume full, or no longer full. While it is full, commands that may grow the state are refused. */
     default void onVolume(final boolean isFull, final long freeBytes) {
     }
 
     /**
-     * Snapshotter: a snapshot was published.
+     * The Snapshotter has published a snapshot.
      *
-     * @param durationNs from the decision to the publication.
-     * @param diskBytes  of all snapshots there are now.
+     * @param durationNs the time from the decision to the publication.
+     * @param diskBytes the total size of all snapshots on disk.
      */
     void onSnapshot(long durationNs, SnapshotManifest manifest, long diskBytes);
 
-    /** Snapshotter: a snapshot failed and will be tried again. */
+    /** The Snapshotter has failed to take a snapshot, and will retry. */
     void onSnapshotFailure(Throwable cause);
 
     /**
-     * Snapshotter: a transfer to another member ended.
+     * The Snapshotter has ended a snapshot transfer to another member.
      *
-     * @param index       last entry that it led to.
-     * @param sentBytes   what was sent; nothing where the member had it.
-     * @param isIncrement true when that was what the member lacked, false when it was the whole.
-     * @param failure     why it came to nothing; null where the member has installed it.
+     * @param index the last entry included in the snapshot.
+     * @param sentBytes the bytes sent; 0 if the member already had them.
+     * @param isIncrement true for an incremental snapshot, false for a full one.
+     * @param failure why the transfer failed; null if the member installed the snapshot.
      */
     default void onTransferEnded(final int peer, final long index, final long sentBytes, final boolean isIncrement, final String failure) {
     }
 
-    /**
-     * Snapshotter: a snapshot of another member is the state here.
-     *
-     * @param index last entry of it.
-     */
+    /** The Snapshotter has installed another member's snapshot, which ends at this index. */
     default void onSnapshotInstalled(final long index) {
     }
 
     /**
-     * Snapshotter: something on disk does not match its checksum.
+     * An agent has found data on disk that fails its checksum.
      *
-     * @param finding what, where, and the way out.
+     * @param finding describes the damage, its location and the remedy.
      */
     void onDamage(Throwable finding);
 
-    /** Sequencer or Applier: something failed for one client or one member, and everybody else is served. */
+    /** An error has affected one client or one member. The node continues to serve the others. */
     default void onError(final Throwable cause) {
     }
 
-    /** An agent's longest duty cycle grew. */
+    /** An agent's duty cycle has taken longer than any before it. */
     void onDutyCycleMax(AgentRole role, long durationNs);
 
-    /** Which agent. */
+    /** The agents whose duty cycles are measured. */
     enum AgentRole {
-        /** The single writer. */
+        /** Orders commands and appends them to the log. */
         SEQUENCER,
-        /** Forces. */
+        /** Fsyncs the log. */
         SYNCER,
-        /** Applies. */
+        /** Applies committed entries to the state. */
         APPLIER,
         /** Writes snapshots. */
         SNAPSHOTTER,
-        /** Prepares segments. */
+        /** Preallocates log segments. */
         ALLOCATOR
     }
 }

@@ -7,11 +7,11 @@ import java.util.concurrent.TimeUnit;
 
 /** Wraps the Sequencer's idle strategy and reports each wait to the {@link LoadGauge}. Owner: the Sequencer's thread. */
 public final class GaugingIdleStrategy implements IdleStrategy {
-    /** About the time that it takes to wake a parked thread. */
+    /** A wait counts as long above this, which is about the time needed to wake a parked thread. */
     private static final long LONG_NS = TimeUnit.MICROSECONDS.toNanos(50);
-    /** A wait for an fsync says little about the load, unless it outlasts the polling. */
+    /** The threshold for a long wait while entries await an fsync. Shorter waits reflect the disk's speed, not the load. */
     private static final long FSYNC_LONG_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    /** A member waits for round trips under any load. */
+    /** The threshold for a long wait on a cluster member, which waits for round trips under any load. */
     private static final long MEMBER_LONG_NS = TimeUnit.MICROSECONDS.toNanos(250);
 
     private final WakeupIdleStrategy delegate;
@@ -41,7 +41,7 @@ public final class GaugingIdleStrategy implements IdleStrategy {
         }
         if (isWaiting) {
             isWaiting = false;
-            // Members that share cores run each other's work while they yield, so only a wait that ended in a park counts there.
+            // Members that share cores run each other's work while they yield, so on a member only a wait that included a park counts as long.
             gauge.onWait(startNs, endNs, endNs - startNs > longNs && (!isMember || delegate.hasParked()));
         }
         delegate.idle(workCount);
@@ -55,7 +55,7 @@ public final class GaugingIdleStrategy implements IdleStrategy {
             longNs = isMember ? MEMBER_LONG_NS : positions.committed.get() < positions.appended.get() ? FSYNC_LONG_NS : LONG_NS;
         }
         delegate.idle();
-        // Read here, so that the wait does not include the duty cycle that finds work.
+        // Read the clock here, so that the wait excludes the duty cycle that finds work.
         endNs = clock.nanoTime();
     }
 

@@ -4,15 +4,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Waits for a full heap to have room again, before work that must not fail halfway, such as a shutdown. A heap is usually full only until the
- * request that filled it has failed. Create it ahead, because a full heap cannot load this class. Any thread.
+ * Waits for free heap before work that must not fail halfway, such as a shutdown. A heap usually stays full only until the request that filled it has
+ * failed. Create the instance in advance, because this class cannot be loaded while the heap is full. Thread safe.
  */
 public final class HeapWait {
     private static final int ROOM_BYTES = 256 << 10;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Volatile, so that the compiler keeps the allocation. */
+    /** Volatile, so that the JIT compiler cannot eliminate the test allocation. */
     private volatile byte[] probe;
 
     /** Returns once the heap has room, or after five seconds. */
@@ -23,7 +23,7 @@ public final class HeapWait {
         }
     }
 
-    /** As {@link #await}, if the failure is an {@link OutOfMemoryError}; null is none. */
+    /** Calls {@link #await} if the failure is an {@link OutOfMemoryError}. The failure may be null. */
     public void awaitAfter(final Throwable failure) {
         if (failure instanceof OutOfMemoryError) {
             await();

@@ -3,8 +3,8 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.node.storage.NodeState;
 
 /**
- * Passes a state that was restored from another member's snapshot from the Snapshotter to the Applier, with the Sequencer, who owns log and protocol,
- * in between: one at a time, the state field orders everything else.
+ * Passes a state restored from another member's snapshot from the Snapshotter to the Applier. The Sequencer takes part because it owns the log and
+ * the Raft state. One installation runs at a time, and each write of the state field publishes the other fields.
  *
  * <pre>
  *   IDLE ──Snapshotter──► OFFERED ──Sequencer──► SWAPPING ──Applier──► SWAPPED ──Sequencer: log reset or kept──► INSTALLED ──Snapshotter──► IDLE
@@ -29,41 +29,36 @@ public final class InstallHandover {
         return state.get();
     }
 
-    /** Snapshotter. */
     public void offer(final NodeState restored) {
         next = restored;
         previous = null;
         state.set(OFFERED);
     }
 
-    /** Sequencer. */
     public void swap() {
         state.set(SWAPPING);
     }
 
-    /** Applier, between two entries: the new state is in use. */
+    /** Called by the Applier, between two entries, once the new state is in use. */
     public void swapped(final NodeState replaced, final long appliedIndexBefore) {
         previous = replaced;
         appliedBefore = appliedIndexBefore;
         state.set(SWAPPED);
     }
 
-    /** Applier: what is in use includes more. */
+    /** Called by the Applier if it has already applied everything in the snapshot. */
     public void unneeded() {
         state.set(UNNEEDED);
     }
 
-    /** Sequencer. */
     public void installed() {
         state.set(INSTALLED);
     }
 
-    /** Sequencer. */
     public void declined() {
         state.set(DECLINED);
     }
 
-    /** Snapshotter. */
     public void done() {
         next = null;
         previous = null;
@@ -74,12 +69,12 @@ public final class InstallHandover {
         return next;
     }
 
-    /** The state that was in use before; nobody uses it any more once INSTALLED. */
+    /** Returns the replaced state. No agent uses it once the handover is {@code INSTALLED}. */
     public NodeState previous() {
         return previous;
     }
 
-    /** Last entry that had been applied to the state before. */
+    /** Returns the last index that was applied before the state was replaced. */
     public long appliedBefore() {
         return appliedBefore;
     }

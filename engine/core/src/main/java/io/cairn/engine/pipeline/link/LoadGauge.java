@@ -3,20 +3,21 @@ package io.cairn.engine.pipeline.link;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a light load from a heavy one, so that threads poll for work only while that pays off. The load is light if the Sequencer spends more than
- * a quarter of its time in long waits. A caller that sends each command when the last one is answered counts as a heavy load, whatever its rate.
- * <p>
- * Parked threads wake slowly, which lengthens the waits and could keep a heavy load classified as light. So while waits stay below a millisecond,
- * the gauge reports a heavy load for a moment ten times a second, and stays there if the waits then shrink.
- * <p>
- * Owner: the Sequencer's thread. Any thread may call {@link #isLight()}.
+ * Classifies the load as light or heavy, so that threads poll for work only when polling pays off. The load is light if the Sequencer spends more
+ * than a quarter of its time in long waits. A caller that sends each command as soon as the previous one is answered counts as a heavy load at any
+ * rate.
+ *
+ * <p>Parked threads wake slowly, which lengthens the waits and could keep a heavy load classified as light. So while waits stay below a millisecond,
+ * the gauge briefly reports a heavy load ten times a second. It keeps that classification if the waits then shrink.
+ *
+ * <p>Owner: the Sequencer's thread. Any thread may call {@link #isLight()}.
  */
 public final class LoadGauge {
-    /** The time in long waits counts three times against all other time, which balances at a quarter. */
+    /** Time in long waits weighs three times as much as other time, so the two balance when long waits take a quarter of the total. */
     private static final int WAIT_WEIGHT = 3;
     private static final long LIGHT_NS = TimeUnit.MILLISECONDS.toNanos(16);
     private static final long BALANCE_MAX_NS = 2 * LIGHT_NS;
-    /** A single pause, such as a garbage collection, does not make a load light. */
+    /** Caps the effect of one wait, so that a single pause, such as a garbage collection, cannot make the load count as light. */
     private static final long STEP_MAX_NS = LIGHT_NS / 2;
     private static final long TRIAL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long TRIAL_MARGIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -26,15 +27,15 @@ public final class LoadGauge {
     private long lastHeavyNs;
     private volatile boolean isLight;
 
-    /** @return true if threads should park as soon as they have no work. False until waits are reported. */
+    /** Returns true if threads should park as soon as they have no work. Initially false. */
     public boolean isLight() {
         return isLight;
     }
 
     /**
-     * The Sequencer has found work after a wait.
+     * Records a wait of the Sequencer that has ended with new work.
      *
-     * @param isLong true if the wait was too long to be worth polling through.
+     * @param isLong true if the wait was too long for polling to pay off.
      */
     void onWait(final long startNs, final long endNs, final boolean isLong) {
         final long longNs = isLong ? endNs - startNs : 0;

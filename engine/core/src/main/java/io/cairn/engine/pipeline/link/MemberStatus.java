@@ -4,16 +4,15 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Role;
 
 /**
- * How a member is, at one moment.
+ * The status of a cluster member at one moment, as that member sees it.
  *
- * @param leader        as far as it knows; −1 for none.
- * @param commitIndex   as far as it knows.
- * @param snapshotIndex last entry of its newest snapshot; 0 for none.
- * @param faultyRanges  ranges of its log that wait for repair.
- * @param sessions      open in its state.
- * @param transfers     snapshots and increments from and to other members.
- * @param configuration in force on it.
- * @param notice        what keeps it from its cluster; empty where nothing does.
+ * @param leader the leader's id; -1 if none is known.
+ * @param snapshotIndex the last entry in the newest snapshot; 0 if there is none.
+ * @param faultyRanges the number of damaged log ranges that await repair.
+ * @param sessions the number of open client sessions.
+ * @param transfers counts the snapshots exchanged with other members.
+ * @param configuration the cluster configuration in effect.
+ * @param notice why the member cannot take part in its cluster; empty if it can.
  */
 public record MemberStatus(
     int id,

@@ -6,11 +6,14 @@ import org.agrona.concurrent.UnsafeBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The outcomes of consecutive entries, in memory. An entry that took effect exactly as logged has no record. The others have, little-endian:
+ * An in-memory block with the outcomes of consecutive entries. An entry that took effect exactly as logged needs no record. Every other entry has
+ * this little-endian record:
+ *
  * <pre>
  *   i64 index | u8 tookEffect | i32 detailsLength | details
  * </pre>
- * The Applier appends. Other threads read the first {@link #length} bytes while they hold the monitor of {@link Outcomes}.
+ *
+ * <p>The Applier appends. Other threads read the first {@link #length} bytes while they hold the monitor of {@link Outcomes}.
  */
 final class OutcomeBlock {
     static final int CAPACITY = 64 << 10;
@@ -19,9 +22,9 @@ final class OutcomeBlock {
     static final int HEADER_LENGTH = 13;
 
     final UnsafeBuffer records;
-    /** Written before the block is linked. */
+    /** Written before the block is linked into the list, which publishes it. */
     long firstIndex;
-    /** {@link Long#MAX_VALUE} until the block is sealed. */
+    /** {@link Long#MAX_VALUE} while the block is still open for appends. */
     volatile long lastIndex;
     volatile int length;
     volatile OutcomeBlock next;

@@ -5,30 +5,29 @@ import org.agrona.ExpandableArrayBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-/**
- * Reads {@link Outcomes} in the order of the log, from its own copy of one block. Holds no file and pins nothing. One thread at a time.
- */
+/** Reads {@link Outcomes} in log order from a private copy of one block, so it keeps no file open and no memory pinned. Not thread safe. */
 public final class OutcomeCursor {
     private static final long NO_BLOCK = -1;
 
     private final Outcomes outcomes;
     private final ExpandableArrayBuffer records = new ExpandableArrayBuffer();
     private final Bytes details = new Bytes();
-    /** First index of the block in memory that was copied; more of it may follow. */
+    /** The first index of the in-memory block that was copied. That block may have grown since. */
     private long blockIndex = NO_BLOCK;
     private long lastIndex;
     private int length;
     private int offset;
     private boolean tookEffect;
 
-    /** @param outcomes of a node. */
     public OutcomeCursor(final Outcomes outcomes) {
         this.outcomes = outcomes;
     }
 
     /**
-     * @param index of an entry; not less than in the call before.
-     * @return false if its outcome is unknown.
+     * Moves to the outcome of an entry.
+     *
+     * @param index must not be less than in the previous call.
+     * @return false if the outcome is unknown.
      */
     public boolean moveTo(final long index) {
         details.clear();
@@ -46,12 +45,12 @@ public final class OutcomeCursor {
         return true;
     }
 
-    /** @return false if the entry is a command that changed nothing. */
+    /** Returns false if the entry is a command that changed nothing. */
     public boolean tookEffect() {
         return tookEffect;
     }
 
-    /** @return the entry's {@link io.cairn.fsm.ChangeDetails}; valid until the next move. */
+    /** Returns the entry's {@link io.cairn.fsm.ChangeDetails}, valid until the cursor moves. */
     public Bytes details() {
         return details;
     }
@@ -66,7 +65,7 @@ public final class OutcomeCursor {
         filled(end, last);
     }
 
-    /** @return the buffer to read records into. */
+    /** Empties the cursor and returns its buffer for refilling. */
     ExpandableArrayBuffer clear() {
         blockIndex = NO_BLOCK;
         offset = 0;

@@ -20,10 +20,11 @@ import java.util.regex.Pattern;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The directory of stored outcomes (docs/formats/outcomes.md). Blocks are appended to a temporary file, which is then fsynced and renamed to the
- * range of entries that it covers. A block that is missing or fails its checksum has unknown outcomes.
+ * Stores outcomes on disk (docs/formats/outcomes.md). Blocks are appended to a temporary file, which is then fsynced and renamed after the range of
+ * entries that it covers. If a block is missing or fails its checksum, its outcomes are unknown.
  *
- * <p>The Snapshotter writes. Readers call {@link #load} with the lock held, and the Snapshotter holds it to change what they can find.
+ * <p>Only the Snapshotter writes. Readers hold the lock during {@link #load}, and the Snapshotter holds it while it changes the set of readable
+ * files.
  */
 final class OutcomeFiles implements AutoCloseable {
     private static final Pattern NAME = Pattern.compile("(\\d{1,18})-(\\d{1,18})\\.outcomes");
@@ -38,7 +39,7 @@ final class OutcomeFiles implements AutoCloseable {
     private final Path dir;
     private final Path temporary;
     private final Object lock;
-    /** In ascending order. Neighbours may overlap. */
+    /** The index ranges of the completed files, in ascending order. Adjacent ranges may overlap. */
     private final Deque<Range> finished = new ArrayDeque<>();
     private final UnsafeBuffer writeHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
     private final UnsafeBuffer readHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
@@ -79,7 +80,7 @@ final class OutcomeFiles implements AutoCloseable {
         io.forceDirectory(dir);
     }
 
-    /** Appends a block as far as an entry that was recorded. @return length of the temporary file. */
+    /** Appends a block's outcomes up to the index {@code last}. Returns the new length of the temporary file. */
     long append(final OutcomeBlock block, final long last) {
         if (open == null) {
             io.createDirectories(dir);
@@ -104,7 +105,7 @@ final class OutcomeFiles implements AutoCloseable {
         return openBytes;
     }
 
-    /** Makes what was appended durable, and deletes the file before if the new one includes it. */
+    /** Fsyncs and renames the temporary file. Deletes the previous file if the new one covers its range. */
     void finish() {
         if (open == null) {
             return;
@@ -124,7 +125,7 @@ final class OutcomeFiles implements AutoCloseable {
         }
     }
 
-    /** Deletes the oldest file if all its entries are before an index. @return whether it did. */
+    /** Deletes the oldest file if all its entries precede the index. Returns true if a file was deleted. */
     boolean deleteOneBelow(final long index) {
         if (finished.isEmpty() || finished.getFirst().last >= index) {
             return false;
@@ -137,7 +138,7 @@ final class OutcomeFiles implements AutoCloseable {
         return true;
     }
 
-    /** Fills a cursor with the block that covers an entry. @return false if there is no intact one. */
+    /** Loads the block that covers an entry into the cursor. Returns false if there is no intact block. */
     boolean load(final long index, final OutcomeCursor cursor) {
         for (final Range range : finished) {
             if (range.first <= index && index <= range.last && search(path(range), range.last, index, cursor)) {
@@ -191,7 +192,7 @@ final class OutcomeFiles implements AutoCloseable {
         }
     }
 
-    /** Gives up the temporary file. The next append starts a new one. */
+    /** Abandons the temporary file. The next append starts a new one. */
     @Override
     public void close() {
         synchronized (lock) {

@@ -10,18 +10,18 @@ import java.util.function.Consumer;
 /**
  * Moves {@link Outcomes} from memory to disk, and deletes them when the log is compacted. Owner: the Snapshotter.
  *
- * <p>Crash argument: (1) A start replays the log after its snapshot, which produces those outcomes again. (2) The outcomes up to a snapshot are
- * fsynced before that snapshot is published. (3) Stored outcomes after the snapshot may belong to entries that a power loss took from the log, whose
- * indices will be used again; a start discards them durably before it applies anything.
+ * <p>Crash argument: (1) A restart replays the log after its snapshot, which recreates those outcomes. (2) The outcomes up to a snapshot are fsynced
+ * before the snapshot is published. (3) Stored outcomes after the snapshot may belong to entries lost in a power failure, whose indices will be
+ * reused. A restart durably discards those outcomes before it applies anything.
  *
- * <p>A failed write is reported and makes the outcomes of one file unknown. It stops neither the node nor a snapshot, which may be what frees a full
- * disk.
+ * <p>A failed write is reported, and the outcomes in that file become unknown. The node and its snapshots continue, because a snapshot may be needed
+ * to free a full disk.
  */
 public final class OutcomeWriter implements AutoCloseable {
-    /** Directory of the outcomes below the data directory. */
+    /** The subdirectory of the data directory that holds the outcomes. */
     public static final String DIRECTORY = "outcomes";
 
-    /** Small, so that its fsync does not delay that of the log for long. */
+    /** Files are kept small so that their fsync only briefly delays an fsync of the log. */
     private static final int FILE_BYTES = 2 << 20;
 
     private final Outcomes outcomes;
@@ -31,8 +31,9 @@ public final class OutcomeWriter implements AutoCloseable {
     private boolean isFailing;
 
     /**
-     * @param outcomes      of the node, before any entry is applied.
-     * @param errors        is told when writes begin to fail.
+     * Recovers the stored outcomes. Must run before any entry is applied.
+     *
+     * @param errors receives the first error in each series of failed writes.
      */
     public OutcomeWriter(final StorageIo io, final Path dataDirectory, final Outcomes outcomes, final Consumer<Throwable> errors) {
         this.outcomes = outcomes;
@@ -43,7 +44,7 @@ public final class OutcomeWriter implements AutoCloseable {
         oldest = outcomes.oldest();
     }
 
-    /** @param firstLogIndex first entry that the log still has. */
+    /** Writes completed blocks, and deletes at most one file whose entries all precede the log's first index. */
     public int doWork(final long firstLogIndex) {
         try {
             final int deleted = files.deleteOneBelow(firstLogIndex) ? 1 : 0;

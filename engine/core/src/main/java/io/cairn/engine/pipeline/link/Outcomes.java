@@ -10,12 +10,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * What applied entries did, where the log does not show it: which commands changed nothing, and the {@link io.cairn.fsm.ChangeDetails} of the others.
- * The newest outcomes are in a list of blocks, which {@link OutcomeWriter} moves to files. {@link OutcomeCursor} reads both. An entry that neither
- * covers has an unknown outcome.
+ * Records the effects of applied entries that the log does not show: which commands changed nothing, and the {@link io.cairn.fsm.ChangeDetails} of
+ * the others. The newest outcomes are in a list of blocks, which {@link OutcomeWriter} moves to files. {@link OutcomeCursor} reads both. An entry
+ * found in neither has an unknown outcome.
  *
- * <p>The Applier appends and takes no lock. The monitor only keeps the Snapshotter from recycling a block or replacing a file under a reader. If the
- * disk falls {@value #BUFFERED_BYTES_MAX} bytes behind, outcomes are dropped and become unknown; the Applier never waits.
+ * <p>The Applier appends without locking and never waits. The monitor only stops the Snapshotter from recycling a block or replacing a file during a
+ * read. If {@value #BUFFERED_BYTES_MAX} bytes await the disk, new outcomes are dropped and become unknown.
  */
 public final class Outcomes {
     static final int BUFFERED_BYTES_MAX = 32 << 20;
@@ -25,7 +25,7 @@ public final class Outcomes {
     private final OneToOneConcurrentArrayQueue<OutcomeBlock> free = new OneToOneConcurrentArrayQueue<>(FREE_BLOCKS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong(OutcomeBlock.CAPACITY);
     private final Queue<Thread> waiters = new ConcurrentLinkedQueue<>();
-    /** Applier. */
+    /** The block being appended to. Owner: the Applier. */
     private OutcomeBlock tail;
     /** Guarded by the monitor. */
     private OutcomeBlock head;
@@ -38,22 +38,17 @@ public final class Outcomes {
         head = tail;
     }
 
-    /**
-     * Applier: a snapshot was installed, so the entries that it skipped have unknown outcomes.
-     *
-     * @param appliedIndex last entry of the snapshot.
-     */
+    /** Continues after an installed snapshot that ends at this index. The skipped entries have unknown outcomes. Called by the Applier. */
     public void begin(final long appliedIndex) {
         roll(appliedIndex + 1, 0);
         latest.set(appliedIndex);
     }
 
     /**
-     * Applier: the next entry is applied. Called before its command is answered.
+     * Records the outcome of the next entry. The Applier calls this before it replies to the command.
      *
-     * @param tookEffect    false for a command that changed nothing.
-     * @param details       of its effects, from offset 0.
-     * @param detailsLength in bytes.
+     * @param tookEffect false if the command changed nothing.
+     * @param details holds the change details, from offset 0.
      */
     public void record(final long index, final boolean tookEffect, final DirectBuffer details, final int detailsLength) {
         if (!tookEffect || detailsLength > 0 || tail.isSealed()) {
@@ -65,7 +60,7 @@ public final class Outcomes {
         latest.set(index);
     }
 
-    /** Seals the last block and starts another one, if there is memory for it. */
+    /** Closes the last block and starts a new one. Returns false if the memory limit allows no new block. */
     private boolean roll(final long firstIndex, final int length) {
         if (!tail.isSealed()) {
             tail.lastIndex = latest.getPlain();
@@ -81,22 +76,22 @@ public final class Outcomes {
         return true;
     }
 
-    /** @return the last entry that was recorded; nobody has had the answer to a later one. Any thread. */
+    /** Returns the last recorded index. No client has received a reply for a later entry. Any thread may call this. */
     public long lastIndex() {
         return latest.get();
     }
 
-    /** Applier, after a batch of entries: wakes the threads in {@link #await}. */
+    /** Wakes the threads in {@link #await}. The Applier calls this after each batch. */
     public void signal() {
-        // Each side writes, fences and then reads what the other writes, so no wake-up is lost.
+        // This method and await() each write, fence, and then read what the other writes, so no wake-up is lost.
         VarHandle.fullFence();
-        // Counted first: a thread that is woken may queue up again at once.
+        // Bound the loop by the initial size, because a woken thread may rejoin the queue at once.
         for (int count = waiters.size(); count > 0; count--) {
             LockSupport.unpark(waiters.poll());
         }
     }
 
-    /** Parks until an entry is recorded, the time is up or the thread is unparked. May return early. */
+    /** Parks until the entry is recorded, the timeout expires or the thread is unparked. May return early. */
     public void await(final long index, final long timeoutNs) {
         waiters.add(Thread.currentThread());
         VarHandle.fullFence();
@@ -114,7 +109,7 @@ public final class Outcomes {
         return head;
     }
 
-    /** Snapshotter: frees the oldest block, which must have a successor. */
+    /** Frees the oldest block, which must have a successor. Called by the Snapshotter. */
     synchronized void recycleOldest() {
         final OutcomeBlock block = head;
         head = block.next;
@@ -124,9 +119,9 @@ public final class Outcomes {
         }
     }
 
-    /** Fills a cursor with the records around an entry. @return false if its outcome is unknown. */
+    /** Loads the block that covers an entry into the cursor. Returns false if the entry's outcome is unknown. */
     synchronized boolean load(final long index, final OutcomeCursor cursor) {
-        // Read first: all records and seals up to this entry are then visible.
+        // This acquiring read comes first, so that all records and block boundaries up to that index are visible.
         final long recorded = latest.get();
         for (OutcomeBlock block = head; block != null && block.firstIndex <= index; block = block.next) {
             final long last = Math.min(recorded, block.lastIndex);

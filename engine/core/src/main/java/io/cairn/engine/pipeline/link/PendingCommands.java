@@ -3,10 +3,10 @@ package io.cairn.engine.pipeline.link;
 import org.agrona.BitUtil;
 
 /**
- * Who waits for the outcome of an entry that is in the log and not yet applied: a ring of slots by index.
+ * Maps each appended but unapplied entry to the client that waits for it, in a ring of slots addressed by log index.
  *
- * <p>The Sequencer writes a slot before it publishes the entry, the Applier reads it after it saw the entry committed; a slot is written
- * again only when the entry {@code capacity} before it has been applied. The two positions order every access, the arrays need no fences.
+ * <p>The Sequencer writes a slot before it publishes the entry, and the Applier reads the slot after it sees the entry committed. A slot is reused
+ * only after its previous entry has been applied. The committed and applied positions thus order every access, and the arrays need no fences.
  */
 public final class PendingCommands {
     private final int mask;
@@ -15,12 +15,10 @@ public final class PendingCommands {
     private final long[] correlationId;
     private final int[] clientId;
     private final int[] reservedPages;
-    /** Null except during the duty cycle that its caller runs. */
+    /** Non-null only while the command's caller runs a duty cycle. */
     private DirectCommand direct;
 
-    /**
-     * @param capacity most entries between applied and appended; a power of two.
-     */
+    /** @param capacity the most entries that may be appended but unapplied; a power of two. */
     public PendingCommands(final int capacity) {
         if (!BitUtil.isPowerOfTwo(capacity)) {
             throw new IllegalArgumentException("capacity must be a power of two: " + capacity);
@@ -46,19 +44,19 @@ public final class PendingCommands {
         reservedPages[slot] = reserved;
     }
 
-    /** @return the client that waits for this entry, or −1. */
+    /** Returns the id of the client that waits for this entry, or -1 if there is none. */
     public int clientId(final long entryIndex, final long entryTerm) {
         final int slot = (int)entryIndex & mask;
         return index[slot] == entryIndex && term[slot] == entryTerm ? clientId[slot] : -1;
     }
 
-    /** @return pages reserved when this entry was admitted here; 0 for one that was not. */
+    /** Returns the state pages reserved for this entry; 0 if this node did not admit it. */
     public int reservedPages(final long entryIndex, final long entryTerm) {
         final int slot = (int)entryIndex & mask;
         return index[slot] == entryIndex && term[slot] == entryTerm ? reservedPages[slot] : 0;
     }
 
-    /** @return the command that the caller of this duty cycle brought, or null. */
+    /** Returns the direct command of the caller that runs this duty cycle, or null. */
     public DirectCommand direct() {
         return direct;
     }
@@ -67,12 +65,12 @@ public final class PendingCommands {
         direct = command;
     }
 
-    /** @return true if that command was logged as this entry. */
+    /** Returns true if the current direct command was appended at this index. */
     public boolean isDirect(final long entryIndex) {
         return direct != null && direct.entryIndex() == entryIndex;
     }
 
-    /** Nobody waits for this entry any more. */
+    /** Forgets the client that waits for this entry. */
     public void clear(final long entryIndex) {
         final int slot = (int)entryIndex & mask;
         if (index[slot] == entryIndex) {

@@ -5,100 +5,98 @@ import io.cairn.telemetry.LatencyHistogram;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * What the agents count, for those who watch. Each field has one writer, which releases once per duty cycle that did something.
- */
+/** The agents' counters, for monitoring. Each position has one writer, which publishes it with a release store. */
 public final class PipelineCounts {
-    /** Sequencer: current term. */
+    /** The current Raft term. Writer: Sequencer. */
     public final Position term = new Position(0);
-    /** Sequencer: ordinal of the current role. */
+    /** The ordinal of the current Raft role. Writer: Sequencer. */
     public final Position role = new Position(0);
-    /** Sequencer: id of the member that leads as far as it knows, -1 for none. */
+    /** The id of the known leader, or -1 if there is none. Writer: Sequencer. */
     public final Position leader = new Position(-1);
     public final Position leaderSinceMs = new Position(0);
-    /** Sequencer: commands taken from the ingress ring and logged. */
+    /** Client commands appended to the log. Writer: Sequencer. */
     public final Position commands = new Position(0);
-    /** Sequencer: bytes of payload they had. */
+    /** Payload bytes of the client commands appended to the log. Writer: Sequencer. */
     public final Position commandBytes = new Position(0);
-    /** Sequencer: requests refused before they were logged. */
+    /** Requests refused before they were logged. Writer: Sequencer. */
     public final Position refused = new Position(0);
-    /** Sequencer: times an append found no segment ready. */
+    /** Appends that found no log segment ready. Writer: Sequencer. */
     public final Position stalled = new Position(0);
-    /** Sequencer: times that entries for a follower were still being read from the disk. */
+    /** Times that sending entries to a follower had to wait for a disk read. Writer: Sequencer. */
     public final Position readWaits = new Position(0);
-    /** Sequencer: messages of other members whose entries were damaged on the way. */
+    /** Messages from other members whose entries were corrupted in transit. Writer: Sequencer. */
     public final Position damagedMessages = new Position(0);
-    /** Sequencer: messages dropped because nobody proved to have sent them as a member. */
+    /** Messages dropped because the sender was not authenticated as a member. Writer: Sequencer. */
     public final Position memberMessagesRefused = new Position(0);
-    /** Datagrams that the gate kept from the media driver. */
+    /** Datagrams that were filtered out before they reached the media driver. */
     public final Position datagramsRefused = new Position(0);
-    /** Sequencer: clients of other processes that are connected. */
+    /** Connected remote clients. Writer: Sequencer. */
     public final Position remoteClients = new Position(0);
-    /** Sequencer: messages of clients dropped: damaged, of another schema or cluster, or of nobody who is connected. */
+    /** Client messages dropped because they were corrupt, had the wrong schema or cluster id, or belonged to no connection. Writer: Sequencer. */
     public final Position clientMessagesDropped = new Position(0);
-    /** Sequencer: connections of clients refused for want of room or for a wrong proof, or ended because they did not keep to the rules. */
+    /** Client connections refused for lack of capacity or failed authentication, or closed for a protocol violation. Writer: Sequencer. */
     public final Position clientConnectionsRefused = new Position(0);
-    /** Snapshotter: bytes of snapshots sent to other members, whole ones. */
+    /** Bytes of full snapshots sent to other members. Writer: Snapshotter. */
     public final Position snapshotBytesSent = new Position(0);
-    /** Snapshotter: bytes of increments sent to other members. */
+    /** Bytes of incremental snapshots sent to other members. Writer: Snapshotter. */
     public final Position incrementBytesSent = new Position(0);
-    /** Snapshotter: bytes of increments received from other members. */
+    /** Bytes of incremental snapshots received from other members. Writer: Snapshotter. */
     public final Position incrementBytesReceived = new Position(0);
-    /** Snapshotter: increments that another member has installed. */
+    /** Incremental snapshots that were sent to another member and installed there. Writer: Snapshotter. */
     public final Position incrementsSent = new Position(0);
-    /** Snapshotter: increments of other members that were installed here. */
+    /** Incremental snapshots that were received and installed here. Writer: Snapshotter. */
     public final Position incrementsInstalled = new Position(0);
-    /** Snapshotter: bytes of snapshots received from other members, whole ones. */
+    /** Bytes of full snapshots received from other members. Writer: Snapshotter. */
     public final Position snapshotBytesReceived = new Position(0);
-    /** Snapshotter: whole snapshots that another member has installed. */
+    /** Full snapshots that were sent to another member and installed there. Writer: Snapshotter. */
     public final Position snapshotsSent = new Position(0);
-    /** Snapshotter: whole snapshots of other members that were installed here. */
+    /** Full snapshots that were received and installed here. Writer: Snapshotter. */
     public final Position snapshotsInstalled = new Position(0);
-    /** Snapshotter: messages of transfers that were foreign, damaged or made no sense. */
+    /** Snapshot transfer messages dropped as misdirected, corrupt or invalid. Writer: Snapshotter. */
     public final Position transferMessagesDropped = new Position(0);
-    /** Sequencer: ranges of damaged entries in the log. */
+    /** Ranges of damaged entries in the log. Writer: Sequencer. */
     public final Position faultyRanges = new Position(0);
-    /** Sequencer: damaged entry that no member can send, 0 for none. */
+    /** The index of a damaged entry that no member can supply, or 0 if there is none. Writer: Sequencer. */
     public final Position unrepairableEntry = new Position(0);
-    /** Sequencer: records repaired from other members since the start. */
+    /** Log records repaired from other members since startup. Writer: Sequencer. */
     public final Position repairedRecords = new Position(0);
-    /** Sequencer: disagreements between the state machines of members that this one has seen. */
+    /** Divergences between the members' state machines that this member has detected. Writer: Sequencer. */
     public final Position divergences = new Position(0);
-    /** Applier: entries applied since the start. */
+    /** Entries applied since startup. Writer: Applier. */
     public final Position appliedEntries = new Position(0);
-    /** Applier: queries answered. */
+    /** Queries answered. Writer: Applier. */
     public final Position queries = new Position(0);
-    /** Sequencer: requests refused because the state was full. */
+    /** Requests refused because the state was full. Writer: Sequencer. */
     public final Position stateFullRefusals = new Position(0);
-    /** Writers: threads of the application. Reads that they answered from the live state. */
+    /** Reads that application threads served directly from the live state. Those threads update this counter. */
     public final LongAdder localReads = new LongAdder();
-    /** Applier: commands answered from the session table. */
+    /** Retried commands that were answered from the session table. Writer: Applier. */
     public final Position duplicates = new Position(0);
-    /** Applier: replies that found no room. */
+    /** Replies dropped because the client's reply ring was full. Writer: Applier. */
     public final Position repliesDropped = new Position(0);
-    /** Applier: time spent applying, ns; of batches with fewer entries than {@link #APPLY_SAMPLE} estimated from one in so many. */
+    /** Total time spent applying entries. For batches of fewer than {@link #APPLY_SAMPLE} entries it is estimated by sampling. Writer: Applier. */
     public final Position applyTimeNs = new Position(0);
-    /** Applier: longest of the batches that were timed, ns. */
+    /** The longest measured time to apply one batch. Writer: Applier. */
     public final Position applyTimeMaxNs = new Position(0);
-    /** Applier: time of each batch, estimated as {@link #applyTimeNs} is. */
+    /** The time to apply each batch, sampled like {@link #applyTimeNs}. Writer: Applier. */
     public final LatencyHistogram applyTimes = new LatencyHistogram();
-    /** Sequencer: time from appending an entry to committing it. */
+    /** The time from appending an entry to committing it. Writer: Sequencer. */
     public final LatencyHistogram commitTimes = new LatencyHistogram();
-    /** Applier: live pages of the state. */
+    /** State pages in use. Writer: Applier. */
     public final Position livePages = new Position(0);
-    /** Applier: pages of the state ever used. */
+    /** The high-water mark of allocated state pages. Writer: Applier. */
     public final Position allocatedPages = new Position(0);
-    /** Applier: open sessions. */
+    /** Open client sessions. Writer: Applier. */
     public final Position sessions = new Position(0);
 
-    /** Sequencer: log time minus wall clock, ms; {@link ClockFile#UNKNOWN} while nobody said what log time is. */
+    /** Log time minus wall-clock time, or {@link ClockFile#UNKNOWN} until log time is established. Writer: Sequencer. */
     public final Position clockOffsetMs = new Position(ClockFile.UNKNOWN);
-    /** Log time minus the monotonic clock, which unlike the wall clock cannot step between two updates. Sequencer. */
+    /** Log time minus monotonic time. Unlike the wall clock, the monotonic clock cannot jump between two updates. Writer: Sequencer. */
     public final Position monotonicOffsetMs = new Position(ClockFile.UNKNOWN);
 
-    /** Snapshotter: time for which this machine has slept since the start, ns, which the monotonic clock does not count. */
+    /** How long the machine has been suspended since startup. The monotonic clock omits that time. Writer: Snapshotter. */
     public final Position sleptNs = new Position(0);
 
-    /** One small batch in so many is timed, and each that has so many entries. */
+    /** Every batch with at least this many entries is timed. Among smaller batches, one in this many is timed. */
     public static final int APPLY_SAMPLE = 64;
 }

@@ -2,66 +2,66 @@ package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.divergence.OwnHashes;
 
-/**
- * The monotone positions that link the agents, each with one writer. All are log indices unless said otherwise.
- */
+/** The progress and status that the agents publish to each other. Each value has one writer, and is a log index unless stated otherwise. */
 public final class PipelinePositions {
-    /** Nothing waits for log time. */
+    /** The value of {@link #nextTimerMs} when no timer is set. */
     public static final long NO_TIMER = Long.MAX_VALUE;
 
-    /** Writer: Sequencer. Last entry published in the log. */
+    /** The last entry published in the log. Writer: Sequencer. */
     public final Position appended;
-    /** Writer: Sequencer. Position of the ingress ring up to which requests were taken, and what came of them was published. */
+    /** The ingress ring position up to which requests are processed and the resulting entries are published. Writer: Sequencer. */
     public final Position taken = new Position(0);
-    /** Writer: Sequencer. Last entry that may be applied. */
+    /** The commit index: the last entry that may be applied. Writer: Sequencer. */
     public final Position committed;
-    /** Writer: Sequencer. 1 while this member leads and an entry of its term is committed. */
+    /** 1 while this member is the leader and has committed an entry in its term. Writer: Sequencer. */
     public final Position leading = new Position(0);
-    /** Writer: Sequencer. Identity of the cluster, 0 while there is none. */
+    /** The cluster id, or 0 until this member belongs to a cluster. Writer: Sequencer. */
     public final Position clusterId = new Position(0);
-    /** Written before the agents start. History id of a single node, 0 on a member. */
+    /** The history id of a single node, or 0 on a cluster member. Written before the agents start. */
     public final Position singleHistoryId = new Position(0);
-    /** Writer: Sequencer. Feature level that the next entry may use. It describes the end of the log, so applying must not depend on it. */
+    /**
+     * The feature level that the next appended entry may use. It describes the end of the log, so applying must not depend on it. Writer: Sequencer.
+     */
     public final Position featureLevel = new Position(0);
-    /** Writer: Applier. Feature level that the state has recorded; 0 below level 2. */
+    /** The feature level recorded in the state; 0 for levels below 2. Writer: Applier. */
     public final Position stateFeatureLevel = new Position(0);
-    /** Writer: Applier. Version of the state machine that is in force. */
+    /** The state machine version in effect. Writer: Applier. */
     public final Position machineVersion = new Position(0);
-    /** Writer: Sequencer. Reads with tickets up to this may be answered. */
+    /** The highest read ticket for which a quorum has confirmed leadership. Writer: Sequencer. */
     public final Position readConfirmed = new Position(0);
-    /** Writer: Sequencer, before {@link #readConfirmed}. What must be applied before they are. */
+    /** The index that must be applied before confirmed reads are answered. The Sequencer writes it before {@link #readConfirmed}. */
     public final Position readIndex = new Position(0);
-    /** Writer: Sequencer. Reads with tickets up to this that are not confirmed never will be. */
+    /** Unconfirmed reads with tickets up to this value have failed, because leadership was lost. Writer: Sequencer. */
     public final Position readAborted = new Position(0);
-    /** Writer: Sequencer. 1 while a damaged entry can only come back with a snapshot of another member. */
+    /** 1 while a damaged entry can be repaired only by installing another member's snapshot. Writer: Sequencer. */
     public final Position snapshotWanted = new Position(0);
-    /** Writer: Sequencer. 1 while the configuration has another member, which could send a snapshot. */
+    /** 1 while the cluster has another member, which could send a snapshot. Writer: Sequencer. */
     public final Position hasPeers = new Position(0);
-    /** Writer: Applier. Last entry applied. */
+    /** The last applied entry. Writer: Applier. */
     public final Position applied;
-    /** Writer: Applier. Last entry in a state that is being rebuilt after damage and has not caught up with {@link #applied}; else -1. */
+    /** While a state is rebuilt after damage and lags {@link #applied}, the last entry that it includes; otherwise -1. Writer: Applier. */
     public final Position rebuiltIndex = new Position(-1);
-    /** Writer: Snapshotter. 1 if the last snapshot has failed. */
+    /** 1 if the last snapshot failed. Writer: Snapshotter. */
     public final Position snapshotsFailing = new Position(0);
-    /** Writer: Snapshotter. 1 while the volume has no room for commands that may add to the state. */
+    /** 1 while the volume is too full for commands that may grow the state. Writer: Snapshotter. */
     public final Position volumeFull = new Position(0);
-    /** Writer: Snapshotter. Bytes that can be written before that, after what the next snapshot needs. */
+    /** The bytes that can be written before the volume counts as full, after reserving space for the next snapshot. Writer: Snapshotter. */
     public final Position headroomBytes = new Position(0);
-    /** Slows the Applier for the sake of the replay time or of the volume. */
+    /** Throttles the Applier to bound the replay time or to keep the volume from filling. */
     public final WriteLimit writeLimit = new WriteLimit();
-    /** Writer: Snapshotter. How long the last snapshot took. */
+    /** How long the last snapshot took. Writer: Snapshotter. */
     public final Position snapshotDurationNs = new Position(0);
-    /** Writer: Applier. Hashes of what a custom machine did between marks. */
+    /** Hashes of a custom state machine's effects, which members compare to detect divergence. Writer: Applier. */
     public final OwnHashes hashes = new OwnHashes();
-    /** Writer: Applier. What it applied in vain. */
+    /** Whether each applied command took effect, and the details of its changes. Writer: Applier. */
     public final Outcomes outcomes;
-    /** Writer: Sequencer. 0 until this member serves; then the index that must be applied before it has caught up with its own log. */
+    /** 0 until this node first serves as leader; then the index that must be applied to complete the replay of its log. Writer: Sequencer. */
     public final Position serving = new Position(0);
-    /** Writer: Applier. Bytes of log that the entries applied since the start took. */
+    /** The size in the log of all entries applied since startup. Writer: Applier. */
     public final Position appliedBytes = new Position(0);
     /**
-     * Writer: Applier. Log time at which time alone will change the state next (sessions, times to live), or early; {@link #NO_TIMER} where it will
-     * not, one less where it is not known when.
+     * A lower bound on the log time at which the next session or key expires. It is {@link #NO_TIMER} if no timer is set, and {@code NO_TIMER - 1} if
+     * the time is unknown. Writer: Applier.
      */
     public final Position nextTimerMs = new Position(NO_TIMER);
 
@@ -72,13 +72,13 @@ public final class PipelinePositions {
         outcomes = new Outcomes(appliedIndex);
     }
 
-    /** @return the history that the indices belong to; 0 on a member that has not joined a cluster yet. Any thread. */
+    /** Returns the id of the history that the log indices belong to; 0 on a member that has not joined a cluster yet. Any thread may call this. */
     public long historyId() {
         final long id = clusterId.get();
         return id == 0 ? singleHistoryId.get() : id;
     }
 
-    /** @return the last entry that the state in use includes. Any thread. */
+    /** Returns the last entry included in the current state, which lags {@link #applied} during a rebuild. Any thread may call this. */
     public long stateIndex() {
         final long rebuilt = rebuiltIndex.get();
         return rebuilt >= 0 ? rebuilt : applied.get();

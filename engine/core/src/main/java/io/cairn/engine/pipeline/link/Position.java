@@ -17,28 +17,28 @@ class PositionRightPadding extends PositionValue {
 }
 
 /**
- * A monotone position with one writer, alone on its cache lines (two of them: the adjacent-line prefetcher pulls pairs).
- * The writer releases, everybody else acquires.
+ * A single-writer {@code long}, written with release and read with acquire semantics. It is padded to two cache lines, because the adjacent-line
+ * prefetcher loads lines in pairs.
  */
 public final class Position extends PositionRightPadding {
-    /** Not a VarHandle: each command sets a dozen positions, and a VarHandle is slow until C2 has compiled it. */
+    /** Unsafe is used because each command sets a dozen positions, and a VarHandle is slow until C2 has compiled it. */
     private static final long VALUE_OFFSET = UnsafeApi.objectFieldOffset(PositionValue.class, "value");
 
     public Position(final long initial) {
         value = initial;
     }
 
-    /** @return the value, with everything its writer did before it. */
+    /** Reads the value. Everything that the writer did before setting it is then visible. */
     public long get() {
         return value;
     }
 
-    /** @return the value, for the writer itself. */
+    /** Reads the value on the writer's own thread. */
     public long getPlain() {
         return value;
     }
 
-    /** Owner thread only. */
+    /** Publishes a value. Only the owning thread may call this. */
     public void set(final long newValue) {
         UnsafeApi.putLongRelease(this, VALUE_OFFSET, newValue);
     }

@@ -3,8 +3,9 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.node.storage.NodeState;
 
 /**
- * Passes a state that was restored from an older snapshot to the Applier, after a damaged page made the one in use worthless. One at a time; the
- * state field orders everything else.
+ * Passes a state restored from an older snapshot to the Applier, to replace a state with a damaged page. One rebuild runs at a time, and each write
+ * of the state field publishes the other fields.
+ *
  * <pre>
  *   IDLE ──Snapshotter──► OFFERED ──Applier──► SWAPPED ──Sequencer: uses the new machine──► ADOPTED ──Snapshotter: closes the old state──► IDLE
  * </pre>
@@ -25,9 +26,9 @@ public final class RebuildHandover {
     }
 
     /**
-     * Snapshotter.
+     * Offers a restored state to the Applier. Called by the Snapshotter.
      *
-     * @param isLogContinued whether the log has the entries after it.
+     * @param isLogContinued true if the log holds the entries that follow the restored state.
      */
     public void offer(final NodeState restored, final boolean isLogContinued) {
         spare = restored;
@@ -35,7 +36,6 @@ public final class RebuildHandover {
         state.set(OFFERED);
     }
 
-    /** Applier. */
     public NodeState offered() {
         return spare;
     }
@@ -44,18 +44,16 @@ public final class RebuildHandover {
         return isContinued;
     }
 
-    /** Applier. */
     public void swapped(final NodeState damaged) {
         spare = damaged;
         state.set(SWAPPED);
     }
 
-    /** Sequencer. */
     public void adopted() {
         state.set(ADOPTED);
     }
 
-    /** Snapshotter, or whoever closes the engine once no agent runs: closes the state that is not in use. */
+    /** Closes the state that is not in use. Called by the Snapshotter, or by the closing thread after all agents have stopped. */
     public void done() {
         if (spare != null) {
             spare.close();

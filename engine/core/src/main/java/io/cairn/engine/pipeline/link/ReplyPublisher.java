@@ -7,11 +7,11 @@ import org.agrona.concurrent.AtomicBuffer;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /**
- * Encodes outcomes into clients' reply rings. One instance per writing thread (Sequencer, Applier).
+ * Writes replies into the clients' reply rings. Each writing thread has its own instance.
  *
- * <p>A client that keeps to its window always finds room for a small reply; a larger body that does not fit is left out, and the status says
- * so ({@link ReplyStatus#RESULT_DROPPED} for a command that took effect, {@link ReplyStatus#BACK_PRESSURED} for a query, to be asked again).
- * A client that does not keep to its window loses replies, which are counted: nothing waits for it.
+ * <p>A client that respects its in-flight limit always has room for a small reply. If a larger body does not fit, it is omitted and the status is
+ * replaced: {@link ReplyStatus#RESULT_DROPPED} for an applied command, and {@link ReplyStatus#BACK_PRESSURED} for a query, which the client should
+ * retry. A client that exceeds its limit loses replies. The engine counts them and never waits for the client.
  */
 public final class ReplyPublisher {
     private final ClientRegistry clients;
@@ -21,7 +21,7 @@ public final class ReplyPublisher {
         this.clients = clients;
     }
 
-    /** @return the longest answer that this client can be given; 0 for one that has left. */
+    /** Returns the longest reply body that this client can receive; 0 if it has disconnected. */
     public int bodyBytesMax(final int clientId) {
         final ClientChannel channel = clients.find(clientId);
         return channel == null ? 0 : channel.bodyBytesMax();

@@ -1,10 +1,10 @@
 package io.cairn.engine.pipeline.link;
 
 /**
- * A mailbox for one request at a time, from one requesting thread to one serving thread. Each side writes its object and then releases its own
- * counter, so that nothing queues and nothing is lost. The requester submits again only once {@link #isDone()}.
+ * A mailbox for one request at a time, from one requesting thread to one serving thread. Each side writes its object and then publishes it by
+ * advancing its own counter. The requester must wait for {@link #isDone()} before it submits again.
  *
- * @param <R> the result; {@link Void} if completion is all there is to report.
+ * @param <R> the result type; {@link Void} if there is no result.
  */
 public final class RequestSlot<Q, R> {
     private final Position submitted = new Position(0);
@@ -17,14 +17,14 @@ public final class RequestSlot<Q, R> {
         this.server = server;
     }
 
-    /** Requester. */
+    /** Submits a request and wakes the serving thread. */
     public void submit(final Q next) {
         request = next;
         submitted.set(submitted.getPlain() + 1);
         server.signal();
     }
 
-    /** Requester: whether the last request has been served. */
+    /** Returns true if the last request has been served. Called by the requester. */
     public boolean isDone() {
         return completed.get() == submitted.getPlain();
     }
@@ -33,22 +33,22 @@ public final class RequestSlot<Q, R> {
         return completed.get();
     }
 
-    /** Requester, after {@link #isDone()}. */
+    /** Returns the result. The requester may call this once {@link #isDone()} is true. */
     public R result() {
         return result;
     }
 
-    /** Server: whether a request is waiting. */
+    /** Returns true if a request is waiting. Called by the serving thread. */
     public boolean isDue() {
         return submitted.get() != completed.getPlain();
     }
 
-    /** Requester, or the server after {@link #isDue()}. */
+    /** Returns the last request. The serving thread may call this only while {@link #isDue()} is true. */
     public Q request() {
         return request;
     }
 
-    /** Server. */
+    /** Publishes the result to the requester. */
     public void complete(final R outcome) {
         result = outcome;
         completed.set(submitted.get());

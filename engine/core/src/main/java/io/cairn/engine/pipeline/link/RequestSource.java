@@ -3,43 +3,36 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.raft.ClusterConfiguration;
 import org.agrona.DirectBuffer;
 
-/**
- * Where requests come from besides the ingress ring: the clients of other processes. Polled on the Sequencer's thread, so that they take no hop.
- */
+/** Supplies the requests of remote clients. The Sequencer polls it directly, which avoids a handoff between threads. */
 public interface RequestSource extends AutoCloseable {
-    /** Makes the source, once the engine's clients have a register. */
+    /** Creates the source once the engine's client registry exists. */
     @FunctionalInterface
     interface Factory {
         RequestSource open(ClientRegistry clients, PipelineCounts counts);
     }
 
-    /** The Sequencer, as its source sees it. */
+    /** The Sequencer's interface for a request source. */
     interface Sink {
-        /** @return true while commands are logged here. */
+        /** Returns true if commands should be sent to this node, and false if they should be redirected. */
         boolean acceptsCommands();
 
-        /** @return true while linearizable reads are served here. */
+        /** Returns true while this node serves linearizable reads. */
         boolean servesReads();
 
-        /** @return the leader as far as is known, or −1. */
+        /** Returns the id of the known leader, or -1 if there is none. */
         int leaderId();
 
-        /** @return the current term. */
         long term();
 
-        /** @return who the members are. */
         ClusterConfiguration configuration();
 
         /**
-         * One request. What becomes of it is in the client's reply ring, sooner or later.
+         * Submits one request. Its reply eventually appears in the client's reply ring.
          *
-         * @param type          of the ingress ring.
-         * @param clientId      whose reply ring the answer goes to.
-         * @param correlationId echoed in the reply.
-         * @param flags         of the ingress ring.
-         * @param payloadCrc    CRC32C of the payload, verified.
-         * @param payloadLength in bytes.
-         * @return false when it cannot be taken now: it is to be offered again, and nothing else of its client before.
+         * @param type a message type from {@code IngressDescriptor}.
+         * @param flags a combination of the flags in {@code IngressDescriptor}.
+         * @param payloadCrc the CRC32C of the payload, which the caller has verified.
+         * @return false if the request cannot be accepted now. Offer it again before any later request of the same client.
          */
         boolean take(
             int type,
@@ -51,28 +44,23 @@ public interface RequestSource extends AutoCloseable {
             int payloadOffset,
             int payloadLength);
 
-        /**
-         * Refuse a request before it was logged.
-         *
-         * @param clientId      whose it is.
-         * @param correlationId echoed.
-         */
+        /** Replies with an error status to a request that was not logged. */
         void refuse(int clientId, long correlationId, int status);
     }
 
-    /** Hand over what arrived, send what was answered. */
+    /** Passes received requests to the sink, and sends pending replies. */
     int doWork(Sink sink);
 
-    /** Send what was answered since {@link #doWork}, where the Applier is on this thread: nobody waits a cycle for it. */
+    /** Sends the replies written since {@link #doWork}. If the Applier shares this thread, that saves them one duty cycle of delay. */
     int answer();
 
-    /** @return a number that grows with every message that is not a heartbeat. */
+    /** Returns a counter that grows with every message other than a heartbeat. */
     long activityCount();
 
-    /** Any thread: take nothing more, and let the clients have what is answered. */
+    /** Stops accepting requests and starts to flush the remaining replies. Any thread may call this. */
     void stop();
 
-    /** @return true, after {@link #stop}, once the clients have it, or would not take it in time. Any thread. */
+    /** Returns true once the flush that {@link #stop} started has finished or timed out. Any thread may call this. */
     boolean isStopped();
 
     @Override

@@ -4,7 +4,8 @@ import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.page.Pin;
 
 /**
- * Passes a frozen state from the Applier to the Snapshotter: one at a time, the state field orders everything else.
+ * Passes a frozen state from the Applier to the Snapshotter. One request runs at a time, and each write of the state field publishes the other
+ * fields.
  *
  * <pre>
  *   IDLE --Snapshotter--> REQUESTED --Applier--> CAPTURED or FAILED --Snapshotter--> IDLE
@@ -31,12 +32,12 @@ public final class SnapshotHandover {
     private boolean isCurrent;
     private volatile boolean isLast;
 
-    /** Snapshotter. */
+    /** Asks the Applier to freeze the state, unless a request is in progress. */
     public void request() {
         request(0);
     }
 
-    /** Snapshotter: of use only where it is known what has changed behind an entry. */
+    /** Asks the Applier to freeze the state for an incremental snapshot of the changes after the index {@code since}. */
     public void request(final long since) {
         if (state.get() == IDLE) {
             baseIndex = since;
@@ -44,7 +45,7 @@ public final class SnapshotHandover {
         }
     }
 
-    /** Applier: the epoch that was frozen as of an entry, the one that was asked for or one before it. */
+    /** Sets the base of an incremental snapshot: the requested index or an earlier one, and the page epoch frozen there. Called by the Applier. */
     public void base(final long index, final long epoch) {
         baseIndex = index;
         baseEpoch = epoch;
@@ -58,22 +59,21 @@ public final class SnapshotHandover {
         return baseEpoch;
     }
 
-    /** Applier. */
     public boolean isRequested() {
         return state.get() == REQUESTED;
     }
 
-    /** Applier, before the capture: false for a state that is being rebuilt, and lacks entries that were applied before. */
+    /** Called by the Applier before the capture, with false if the state is being rebuilt and still lacks entries that were applied earlier. */
     public void current(final boolean value) {
         isCurrent = value;
     }
 
-    /** Any thread: the engine is closing, and its last snapshot is to include every applied entry. */
+    /** Announces that the engine is closing and that its last snapshot must include every applied entry. Any thread may call this. */
     public void expectLast() {
         isLast = true;
     }
 
-    /** Applier: true if it must not apply new entries any more. */
+    /** Returns true if the Applier must stop applying new entries, because the last snapshot is being taken. */
     public boolean isLastExpected() {
         return isLast;
     }
@@ -82,7 +82,7 @@ public final class SnapshotHandover {
         return isCurrent;
     }
 
-    /** Applier, between two entries. */
+    /** Publishes the frozen state. The Applier calls this between two entries. */
     public void capture(
         final Pin heldPin,
         final MachineSnapshot snapshot,
@@ -103,13 +103,12 @@ public final class SnapshotHandover {
         state.set(CAPTURED);
     }
 
-    /** Applier: the state could not be captured; there will be no snapshot this time. */
+    /** Reports that the Applier could not freeze the state, which fails this snapshot. */
     public void fail(final RuntimeException cause) {
         failure = cause;
         state.set(FAILED);
     }
 
-    /** Snapshotter. */
     public boolean isFailed() {
         return state.get() == FAILED;
     }
@@ -118,12 +117,11 @@ public final class SnapshotHandover {
         return failure;
     }
 
-    /** Snapshotter. */
     public boolean isCaptured() {
         return state.get() == CAPTURED;
     }
 
-    /** Snapshotter: what was captured has been written or abandoned. */
+    /** Ends the request. The Snapshotter calls this after it has written or abandoned the snapshot. */
     public void done() {
         pin = null;
         machineSnapshot = null;
@@ -151,12 +149,12 @@ public final class SnapshotHandover {
         return timestampMs;
     }
 
-    /** Bytes of log that had been applied when the state was frozen. */
+    /** Returns the bytes of log that had been applied when the state was frozen. */
     public long logBytes() {
         return logBytes;
     }
 
-    /** The configuration as of the index. */
+    /** Returns the encoded cluster configuration as of the frozen index. */
     public byte[] configuration() {
         return configuration;
     }

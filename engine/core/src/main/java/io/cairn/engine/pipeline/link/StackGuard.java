@@ -3,9 +3,8 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.fsm.jit.StackProbe;
 
 /**
- * Whether a thread of the application has room on its stack for what the engine does on it. A call that nests without end overflows where it is
- * deepest, and were that in the middle of a change to the log, the state or a ring that all clients share, the node would have to stop. So the thread
- * first goes as deep as it will have to, where an overflow harms nobody.
+ * Checks that an application thread has enough stack left to run engine code. A stack overflow in the middle of an update to the log, the state or a
+ * shared ring would stop the node. So the thread first probes the depth that it will need, at a point where an overflow is harmless.
  */
 public final class StackGuard {
     private static final int CYCLE_FRAMES = 15;
@@ -15,16 +14,15 @@ public final class StackGuard {
     }
 
     /**
-     * For a duty cycle.
+     * Returns true if the stack has room for a duty cycle. Otherwise another thread should run the cycle.
      *
-     * @param call a number that differs from call to call.
-     * @return false where another thread had better do it.
+     * @param call any number that varies between calls.
      */
     public static boolean isEnough(final long call) {
         return tryEnter(CYCLE_FRAMES, call);
     }
 
-    /** For a round of a store's connection, and a duty cycle inside it. */
+    /** Returns true if the stack has room for a store's connection to submit a direct command, including its duty cycle. */
     public static boolean isEnoughForDirect(final long call) {
         return tryEnter(CYCLE_FRAMES + 1, call);
     }
@@ -39,15 +37,15 @@ public final class StackGuard {
     }
 
     /**
-     * For a request. Where there is no room the stack overflows here and now, before anything was touched.
+     * Throws {@link StackOverflowError}, before anything is modified, if the stack has no room to submit a request.
      *
-     * @param call a number that differs from call to call.
+     * @param call any number that varies between calls.
      */
     public static void require(final long call) {
         StackProbe.require(REQUEST_FRAMES, call);
     }
 
-    /** As {@link #require}, for a thread that also sends the requests and decodes the replies of others. */
+    /** Like {@link #require}, for a thread that also sends the requests and decodes the replies of other threads. */
     public static void requireForRound(final long call) {
         StackProbe.require(2 * REQUEST_FRAMES, call);
     }

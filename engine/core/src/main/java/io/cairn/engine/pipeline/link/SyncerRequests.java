@@ -5,8 +5,8 @@ import io.cairn.wal.io.StorageException;
 import org.agrona.DirectBuffer;
 
 /**
- * What other agents ask of the Syncer, the only agent that may block on the log's device. The Sequencer submits to the {@linkplain RequestSlot slots}
- * and polls them for completion; requests to fsync or compact the log are positions with one writer each.
+ * The requests that other agents make to the Syncer, which performs their blocking log I/O. The Sequencer submits to the {@linkplain RequestSlot
+ * slots} and polls them for completion. Requests to fsync or compact the log are positions with one writer each.
  */
 public final class SyncerRequests {
     /** Raft's term and vote. */
@@ -17,7 +17,7 @@ public final class SyncerRequests {
     public record LastIncluded(long index, long term, int chain) {
     }
 
-    /** Intact copies of {@code count} damaged records from {@code index} on. The buffer must not change until the request is done. */
+    /** Intact copies of {@code count} damaged records, starting at {@code index}. The buffer must not change until the request is done. */
     public record Repair(DirectBuffer records, long index, int count, int length) {
     }
 
@@ -26,18 +26,18 @@ public final class SyncerRequests {
     }
 
     public final RequestSlot<HardState, Void> hardState;
-    /** Removes the log's suffix from an index on. Nothing may be appended meanwhile. */
+    /** Truncates the log, starting at the given index. Nothing may be appended until it is done. */
     public final RequestSlot<Long, Void> truncation;
-    /** Restarts the log after an installed snapshot. Nothing may be appended meanwhile. */
+    /** Discards the log and restarts it after an installed snapshot. Nothing may be appended until it is done. */
     public final RequestSlot<LastIncluded, Void> reset;
     /** Stores the configuration that the cluster was bootstrapped with, or the id of the cluster that added this member. */
     public final RequestSlot<byte[], Void> bootstrap;
-    /** Stores how many milliseconds log time is ahead of the wall clock. The result is whether the disk accepted it. */
+    /** Stores log time minus wall-clock time, in milliseconds. The result is true if the write succeeded. */
     public final RequestSlot<Long, Boolean> clock;
     public final RequestSlot<Repair, Repaired> repair;
-    /** Records that the lost end of the log has been found. */
+    /** Records that a log that had lost its tail again holds every acknowledged entry. */
     public final RequestSlot<Void, Void> endFound;
-    /** Records that the log lacks nothing that was acknowledged before an unclean stop. */
+    /** Records that the log still has every entry that was acknowledged before an unclean stop. */
     public final RequestSlot<Void, Void> verified;
 
     private final Position forceUpTo = new Position(0);
@@ -64,7 +64,7 @@ public final class SyncerRequests {
         slots = new RequestSlot<?, ?>[] {hardState, truncation, reset, bootstrap, clock, repair, endFound, verified};
     }
 
-    /** Sequencer: whether a slot waits for the Syncer. */
+    /** Returns true if any slot awaits the Syncer. Called by the Sequencer. */
     public boolean isAnyPending() {
         for (final RequestSlot<?, ?> slot : slots) {
             if (!slot.isDone()) {
@@ -74,7 +74,7 @@ public final class SyncerRequests {
         return false;
     }
 
-    /** Any thread: requests served in all slots. */
+    /** Returns the number of requests served in all slots. Any thread may call this. */
     public long completedCount() {
         long count = 0;
         for (final RequestSlot<?, ?> slot : slots) {
@@ -83,12 +83,12 @@ public final class SyncerRequests {
         return count;
     }
 
-    /** @return of the Syncer's thread, for work that is not a request: entries to fsync, or suspected damage. */
+    /** Returns the Syncer's wake-up, for work that needs no request: entries to fsync, or suspected damage. */
     public Wakeup wakeup() {
         return wakeup;
     }
 
-    /** Sequencer: submits the first configuration of a cluster to {@link #bootstrap}, and keeps it for the Applier. */
+    /** Submits a cluster's first configuration to {@link #bootstrap}, and keeps it for the Applier. Called by the Sequencer. */
     public void requestFounding(final byte[] configuration) {
         founding = configuration;
         bootstrap.submit(configuration);
@@ -98,7 +98,7 @@ public final class SyncerRequests {
         return founding;
     }
 
-    /** Syncer: serves {@link #clock}. @return whether a request was waiting. */
+    /** Serves a waiting {@link #clock} request, and returns true if there was one. Called by the Syncer. */
     public boolean storeClock(final ClockFile file) {
         if (!clock.isDue()) {
             return false;
@@ -112,7 +112,7 @@ public final class SyncerRequests {
         return true;
     }
 
-    /** Snapshotter: everything up to this index is to be fsynced, whatever the durability level. */
+    /** Requests an fsync up to this index, regardless of the durability level. Called by the Snapshotter. */
     public void requestForce(final long index) {
         if (index > forceUpTo.getPlain()) {
             forceUpTo.set(index);
@@ -120,7 +120,7 @@ public final class SyncerRequests {
         wakeup.signal();
     }
 
-    /** Sequencer: a client waits for an fsync up to this index; 0 if none does. */
+    /** Requests an fsync up to this index for a waiting client; 0 withdraws the request. Called by the Sequencer. */
     public void requestSync(final long index) {
         if (index != syncUpTo.getPlain()) {
             syncUpTo.set(index);
@@ -128,12 +128,12 @@ public final class SyncerRequests {
         }
     }
 
-    /** Syncer. */
+    /** Returns the highest index for which an fsync has been requested. */
     public long forceUpTo() {
         return Math.max(forceUpTo.get(), syncUpTo.get());
     }
 
-    /** Snapshotter: entries below this index are covered by snapshots. */
+    /** Requests compaction of the log below this index, because snapshots cover those entries. Called by the Snapshotter. */
     public void requestRelease(final long belowIndex) {
         if (belowIndex > releaseBelow.getPlain()) {
             releaseBelow.set(belowIndex);
@@ -141,48 +141,43 @@ public final class SyncerRequests {
         wakeup.signal();
     }
 
-    /** Snapshotter: on a full disk entries below this index may go as well, since a snapshot that was verified covers them. */
+    /** Allows further compaction below this index if the disk is full. A verified snapshot covers those entries. Called by the Snapshotter. */
     public void requestRelief(final long belowIndex) {
         relieveBelow.set(belowIndex);
         wakeup.signal();
     }
 
-    /** Syncer. */
     public long relieveBelow() {
         return relieveBelow.get();
     }
 
-    /** Syncer. */
     public long releaseBelow() {
         return releaseBelow.get();
     }
 
-    /** Sequencer: the first entry that a follower of this member lacks; the largest long unless it leads others. */
+    /** Publishes the first index that any follower lacks; {@link Long#MAX_VALUE} if this member leads no followers. Called by the Sequencer. */
     public void followersNeedFrom(final long index) {
         followersNeedFrom.set(index);
     }
 
-    /** Any thread. */
     public long followersNeedFrom() {
         return followersNeedFrom.get();
     }
 
-    /** Sequencer: as {@link #followersNeedFrom(long)}, of the followers that are at most some seconds behind. */
+    /** Like {@link #followersNeedFrom(long)}, but counts only followers that lag by at most a few seconds. */
     public void closeFollowersNeedFrom(final long index) {
         closeFollowersNeedFrom.set(index);
     }
 
-    /** Any thread. */
     public long closeFollowersNeedFrom() {
         return closeFollowersNeedFrom.get();
     }
 
-    /** Syncer: the request for this index is done. */
+    /** Reports that the Syncer has served the compaction request for this index. */
     public void released(final long belowIndex) {
         releasedBelow.set(belowIndex);
     }
 
-    /** Any thread. */
     public long releasedBelow() {
         return releasedBelow.get();
     }

@@ -1,12 +1,8 @@
 package io.cairn.engine.pipeline.link;
 
 /**
- * What a member has sent to others and was sent, since it was started.
- *
- * @param snapshotsSent       whole snapshots that another member has installed.
- * @param snapshotBytesSent   bytes of whole snapshots sent.
- * @param incrementsSent      increments that another member has installed.
- * @param snapshotsInstalled  whole snapshots installed here.
+ * Counts the full and incremental snapshots that a member has exchanged with others since startup. A snapshot counts as sent once the receiver has
+ * installed it.
  */
 public record TransferCounts(
     long snapshotsSent, long snapshotBytesSent, long incrementsSent, long incrementBytesSent, long snapshotsInstalled, long incrementsInstalled) {

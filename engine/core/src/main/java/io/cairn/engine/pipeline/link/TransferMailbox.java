@@ -8,30 +8,31 @@ import io.cairn.engine.raft.Role;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * What Sequencer and Snapshotter tell each other about transfers: who needs a snapshot, which is being sent, which ended. Each field has one writer.
+ * Coordinates snapshot transfers. The Sequencer publishes which members need a snapshot, and the Snapshotter publishes which transfers have begun and
+ * ended. Each field has one writer.
  */
 public final class TransferMailbox {
     private static final long OTHERS_MASK = (1L << Membership.MEMBERS_MAX) - 1;
 
-    /** Sequencer: mask of the members that need a snapshot from this one. */
+    /** A bit mask of the members that need a snapshot from this member. Writer: Sequencer. */
     private final Position due = new Position(0);
-    /** Sequencer: 1 while this member leads. */
+    /** 1 while this member is the leader. Writer: Sequencer. */
     private final Position leading = new Position(0);
-    /** Sequencer. */
+    /** Writer: Sequencer. */
     private final Position leaderId = new Position(RaftCore.NONE);
-    /** Sequencer: mask of the other members, and above it of those that this one, as leader, does not hear. */
+    /** Two bit masks: the other members in the low bits, and those that this leader has not heard from in the high bits. Writer: Sequencer. */
     private final Position others = new Position(0);
-    /** Sequencer. */
+    /** Writer: Sequencer. */
     private final Position term = new Position(0);
-    /** Snapshotter: by member, how many transfers were begun, and with which snapshot. */
+    /** For each member, the number of transfers begun, and the snapshot index of the latest. Writer: Snapshotter. */
     private final AtomicLongArray begun = new AtomicLongArray(Membership.MEMBERS_MAX);
     private final AtomicLongArray index = new AtomicLongArray(Membership.MEMBERS_MAX);
-    /** Snapshotter: by member, how many ended. */
+    /** For each member, the number of transfers ended. Writer: Snapshotter. */
     private final AtomicLongArray ended = new AtomicLongArray(Membership.MEMBERS_MAX);
     private final long[] begunSeen = new long[Membership.MEMBERS_MAX];
     private final long[] endedSeen = new long[Membership.MEMBERS_MAX];
 
-    /** Sequencer, now and then: what the core needs, and what became of it. */
+    /** Reports begun and ended transfers to the Raft core, and publishes which members need a snapshot. The Sequencer calls this periodically. */
     public void exchange(final RaftCore core, final int selfId) {
         final boolean leads = core.role() == Role.LEADER;
         final long members = core.membership().members() & ~(1L << selfId);
@@ -57,7 +58,7 @@ public final class TransferMailbox {
                 unheard |= 1L << id;
             }
         }
-        // One store for both: whoever watches costs this thread none of its own.
+        // Both masks share one store, so monitoring the unreachable members costs the Sequencer no extra write.
         others.set(members | unheard << Membership.MEMBERS_MAX);
         term.set(core.term());
         leaderId.set(core.leaderId());
@@ -65,13 +66,11 @@ public final class TransferMailbox {
         due.set(needed);
     }
 
-    /** Snapshotter. */
     public void begun(final int peer, final long snapshotIndex) {
         index.set(peer, snapshotIndex);
         begun.set(peer, begun.get(peer) + 1);
     }
 
-    /** Snapshotter. */
     public void ended(final int peer) {
         ended.set(peer, ended.get(peer) + 1);
     }
@@ -92,7 +91,7 @@ public final class TransferMailbox {
         return others.get() & OTHERS_MASK;
     }
 
-    /** @return mask of the members that this one, as leader, has not heard within the longest election timeout. Any thread. */
+    /** Returns a bit mask of the members that this leader has not heard from within the maximum election timeout. Any thread may call this. */
     public long unheard() {
         return others.get() >>> Membership.MEMBERS_MAX;
     }

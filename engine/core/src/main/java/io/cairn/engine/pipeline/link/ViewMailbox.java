@@ -3,30 +3,30 @@ package io.cairn.engine.pipeline.link;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Where readers ask for a fresh version of the state. Versions are shared: however many readers ask, the Applier freezes at most once per
- * interval, and not at all while nothing was applied.
+ * Passes readers' requests for a fresh read view to the Applier. Readers share versions: the Applier freezes the state at most once per
+ * {@code read.view.interval}, and only if it has applied something since the last freeze.
  */
 public final class ViewMailbox {
     private final AtomicLong tickets = new AtomicLong();
     private final Position served = new Position(0);
 
-    /** Any thread: ask for a version that is at least as new as this call. */
+    /** Requests a version at least as new as this call, and returns a ticket for it. Any thread may call this. */
     public long request() {
         return tickets.incrementAndGet();
     }
 
-    /** Any thread: true when a version asked for with this ticket can be pinned. */
+    /** Returns true once the version for this ticket can be pinned. Any thread may call this. */
     public boolean isServed(final long ticket) {
         return served.get() >= ticket;
     }
 
-    /** Applier: highest ticket not served yet, or 0. */
+    /** Returns the highest unserved ticket, or 0 if there is none. Called by the Applier. */
     public long due() {
         final long ticket = tickets.get();
         return ticket > served.getPlain() ? ticket : 0;
     }
 
-    /** Applier. */
+    /** Marks all tickets up to this one as served. Called by the Applier. */
     public void serve(final long ticket) {
         served.set(ticket);
     }

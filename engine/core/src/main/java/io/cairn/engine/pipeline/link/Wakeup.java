@@ -7,11 +7,11 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Lets one thread park while it has nothing to do and another wake it for the price of a fence when it is awake.
+ * Lets an idle thread park and other threads wake it. Signalling a thread that is awake costs only a fence.
  *
- * <p>No wake-up is lost: the waiter announces itself, fences, and looks for work once more before it parks; the waker publishes the work,
- * fences, and looks for the announcement. Of any interleaving at least one sees the other (Dekker). A park is bounded all the same, so that
- * what is driven by time goes on.
+ * <p>No wake-up is lost. The waiter announces itself, fences, and checks for work once more before it parks. The signaller publishes its work,
+ * fences, and checks for an announcement. In any interleaving at least one sees the other's write (Dekker's algorithm). Parks still have a timeout,
+ * so that timers fire.
  */
 public final class Wakeup {
     private static final VarHandle WAITER;
@@ -29,25 +29,19 @@ public final class Wakeup {
     private final CombinerLock combinerLock;
     private volatile Thread waiter;
 
-    /**
-     * @param waiterParks false for a waiter that never parks: signalling costs nothing then.
-     */
+    /** @param waiterParks false if the waiter never parks, which makes signalling free. */
     public Wakeup(final boolean waiterParks) {
         this(waiterParks, null, null);
     }
 
-    /**
-     * @param waiterParks false for a waiter that never parks.
-     * @param sleeper     how it does; null for a thread that only others wake.
-     */
+    /** @param sleeper blocks the waiter until a signal or a network message arrives; null to use an ordinary park. */
     public Wakeup(final boolean waiterParks, final Sleeper sleeper) {
         this(waiterParks, sleeper, null);
     }
 
     /**
-     * Of a thread whose work callers do as well: they do not call it for what they are doing themselves.
-     *
-     * @param combinerLock of who drives.
+     * Creates the wake-up of the engine's thread when callers also run the engine. Signals from the holder of the lock are ignored, because that
+     * thread does the work itself.
      */
     public Wakeup(final CombinerLock combinerLock) {
         this(true, null, combinerLock);
@@ -59,22 +53,18 @@ public final class Wakeup {
         this.combinerLock = combinerLock;
     }
 
-    /** @return whether a message from elsewhere ends a park as well. */
+    /** Returns true if an incoming network message also ends a park. */
     public boolean isWokenByMessages() {
         return sleeper != null;
     }
 
-    /** Waiter: announce that a park may follow. Look for work after this and before {@link #park}. */
+    /** Announces that the waiter may park. It must check for work between this call and {@link #park}. */
     void announce() {
         waiter = Thread.currentThread();
         VarHandle.fullFence();
     }
 
-    /**
-     * Waiter: park, unless woken since {@link #announce}.
-     *
-     * @param maxNs longest time to be away.
-     */
+    /** Parks the waiter for at most {@code maxNs}, unless it was signalled since {@link #announce}. */
     void park(final long maxNs) {
         if (waiter != null) {
             if (sleeper == null) {
@@ -86,12 +76,12 @@ public final class Wakeup {
         waiter = null;
     }
 
-    /** Waiter: work was found after {@link #announce}; no park follows. */
+    /** Withdraws the announcement, because the waiter has found work. */
     void cancel() {
         waiter = null;
     }
 
-    /** Any other thread: there is work now. What makes it visible must have been written before. */
+    /** Wakes the waiter. Any other thread may call this, after it has published the work. */
     public void signal() {
         if (!waiterParks) {
             return;
@@ -101,10 +91,10 @@ public final class Wakeup {
         }
         VarHandle.fullFence();
         if (combinerLock != null) {
-            // Behind the fence: the waiter forgets that it was called before it looks for the work that it is called for.
+            // This must follow the fence: the waiter clears the flag before it checks for work, so it sees either the work or the flag.
             combinerLock.want();
             if (combinerLock.isHeldByOtherThan(waiter)) {
-                // The waiter would find the lock taken. The caller who has it signals again when it leaves.
+                // The waiter would only find the lock taken. The lock's holder signals again when it releases the lock.
                 return;
             }
         }

@@ -6,18 +6,18 @@ import org.agrona.concurrent.IdleStrategy;
 import java.util.function.LongSupplier;
 
 /**
- * What an agent does when there is nothing to do: spin, then yield, then park until woken. Which of these, and for how long, is the kind;
- * {@link IdleKind#BUSY_SPIN} and {@link IdleKind#YIELD} never park and need no waking.
+ * The idle strategy of every agent thread: spin, then yield, then park until woken. The {@link IdleKind} selects the steps, and the agent supplies
+ * the park timeout. {@link IdleKind#BUSY_SPIN} and {@link IdleKind#YIELD} never park and need no wake-up.
  *
- * <p>Before it parks it announces itself and returns once more, so that the duty cycle looks for work between the announcement and the
- * park: that is what makes the {@link Wakeup} lossless.
+ * <p>Before parking, the strategy announces the park and returns once more. The duty cycle thus checks for work between the announcement and the
+ * park, which {@link Wakeup} requires in order to lose no signal.
  */
 public final class WakeupIdleStrategy implements IdleStrategy {
     private static final int YIELDS = 500;
 
-    /** A cycle that asks the network takes as long as ten others, and a message wakes who sleeps. */
+    /** A member yields less often, because polling the network makes a cycle ten times as expensive and messages wake it anyway. */
     private static final int NETWORK_YIELDS = 20;
-    /** A longer sleep means that the member is idle: what wakes it then is mostly a heartbeat, after which nothing follows. */
+    /** A park timeout above this means that the member is idle. It is then mostly woken by lone heartbeats, so it parks again without yielding. */
     private static final long BUSY_PARK_NS = 1_000_000;
 
     private final Wakeup wakeup;
@@ -32,12 +32,12 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     private boolean announced;
     private boolean isQuiet;
 
-    /** With a limit that is asked for before each park. */
+    /** @param parkMaxNs supplies the timeout before each park. */
     public WakeupIdleStrategy(final Wakeup wakeup, final IdleKind kind, final LongSupplier parkMaxNs) {
         this(wakeup, kind, parkMaxNs, wakeup.isWokenByMessages());
     }
 
-    /** @param isBrief true to park after a few yields: for the threads of a member that shares few cores. */
+    /** @param isBrief true to skip spinning and park after a few yields, for the threads of a member with few cores. */
     public WakeupIdleStrategy(final Wakeup wakeup, final IdleKind kind, final LongSupplier parkMaxNs, final boolean isBrief) {
         this.wakeup = wakeup;
         this.kind = kind;
@@ -52,17 +52,16 @@ public final class WakeupIdleStrategy implements IdleStrategy {
         return this;
     }
 
-    /** Whether the thread has parked since it last had work. */
+    /** Returns true if the thread has parked since it last had work. */
     boolean hasParked() {
         return hasParked;
     }
 
-    /** @return true when a strategy of this kind may park, so that whoever brings work must signal. */
+    /** Returns true if a strategy of this kind may park, so that producers must signal it. */
     public static boolean parks(final IdleKind kind) {
         return kind == IdleKind.BACKOFF || kind == IdleKind.PARK;
     }
 
-    /** @return true when this strategy may park. */
     public boolean parks() {
         return parks(kind);
     }
@@ -87,7 +86,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
         }
     }
 
-    /** The next cycle without work is followed by a park, without any waiting before it: others do what there is to do. */
+    /** Skips the spinning and yielding before the next park, because other threads are doing the work. */
     public void rest() {
         idleCount = spins + yields;
     }

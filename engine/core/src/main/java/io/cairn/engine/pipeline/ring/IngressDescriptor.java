@@ -4,7 +4,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * What travels in the ingress ring, from a client's thread to the Sequencer. Little-endian, never stored.
+ * The layout of a request in the ingress ring, from a client thread to the Sequencer. It is little-endian and never stored.
  *
  * <pre>
  *   0        8        12           16      20       24
@@ -13,29 +13,25 @@ import org.agrona.MutableDirectBuffer;
  *   +--------+--------+------------+-------+--------+----------------
  * </pre>
  *
- * The payload of a command is what becomes the payload of the log record, byte for byte; its CRC is computed here, where it enters, and
- * verified at every hop after.
+ * <p>A command's payload becomes the payload of its log record unchanged. The client computes the CRC, so it protects the payload end to end.
  */
 public final class IngressDescriptor {
     /** A command for the state machine. */
     public static final int COMMAND = 1;
     /** A linearizable query of the state machine. */
     public static final int QUERY = 2;
-    /** Open a session. */
     public static final int OPEN_SESSION = 3;
-    /** Close a session. */
     public static final int CLOSE_SESSION = 4;
-    /** Keep a session alive that has nothing to say. */
+    /** Renews an idle session, so that it does not expire. */
     public static final int KEEP_ALIVE_SESSION = 5;
 
     /** The payload starts with a session header (see {@code EntryDescriptor}). Also a flag of the log record. */
     public static final int FLAG_SESSION = 1;
-    /** A query that takes whatever is applied, confirmed by nobody. */
+    /** Marks a query that reads the locally applied state without confirming leadership, so its result may be stale. */
     public static final int FLAG_LOCAL = 2;
-    /** A linearizable query that need not see the unanswered commands of its client, because other threads made them. */
+    /** Marks a linearizable query that need not wait for its client's unanswered commands, because other threads sent them. */
     public static final int FLAG_UNORDERED = 4;
 
-    /** Offset of the payload. */
     public static final int HEADER_LENGTH = 24;
 
     private static final int CORRELATION_ID_OFFSET = 0;
@@ -48,11 +44,12 @@ public final class IngressDescriptor {
     }
 
     /**
-     * @param offset        of the claimed message.
-     * @param correlationId echoed in the reply.
-     * @param clientId      whose reply ring the answer goes to.
-     * @param payloadCrc    CRC32C of the payload.
-     * @param flags         {@link #FLAG_SESSION}, {@link #FLAG_LOCAL}, {@link #FLAG_UNORDERED} or 0.
+     * Writes the header of a request.
+     *
+     * @param correlationId is echoed in the reply.
+     * @param clientId selects the reply ring.
+     * @param payloadCrc the CRC32C of the payload.
+     * @param flags {@link #FLAG_SESSION}, {@link #FLAG_LOCAL}, {@link #FLAG_UNORDERED} or 0.
      */
     public static void encodeHeader(
         final MutableDirectBuffer buffer,
@@ -68,7 +65,6 @@ public final class IngressDescriptor {
         buffer.putInt(offset + UNUSED_OFFSET, 0);
     }
 
-    /** @return echoed in the reply. */
     public static long correlationId(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + CORRELATION_ID_OFFSET);
     }
@@ -77,12 +73,10 @@ public final class IngressDescriptor {
         return buffer.getInt(offset + CLIENT_ID_OFFSET);
     }
 
-    /** @return CRC32C of the payload. */
     public static int payloadCrc(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + PAYLOAD_CRC_OFFSET);
     }
 
-    /** @return {@link #FLAG_SESSION} or 0. */
     public static int flags(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + FLAGS_OFFSET);
     }

@@ -4,7 +4,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * What travels from the Sequencer to the Applier for a linearizable query. Little-endian, never stored.
+ * The layout of a query in the ring from the Sequencer to the Applier. It is little-endian and never stored.
  *
  * <pre>
  *   0           8        16       20       24       32
@@ -13,8 +13,8 @@ import org.agrona.MutableDirectBuffer;
  *   +-----------+--------+--------+--------+--------+------------
  * </pre>
  *
- * The query is answered once {@code applied} has reached {@code readIndex} and, where it has a ticket (not 0), the ticket is confirmed and what it
- * was confirmed for is applied.
+ * <p>The Applier answers once it has applied {@code readIndex}. If the ticket is not 0, a quorum must also have confirmed leadership for it, and the
+ * index of that confirmation must be applied.
  */
 public final class QueryDescriptor {
     public static final int HEADER_LENGTH = 32;

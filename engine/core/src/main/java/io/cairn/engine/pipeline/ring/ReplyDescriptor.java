@@ -4,7 +4,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * What travels in a client's reply ring. Little-endian, never stored.
+ * The layout of a reply in a client's reply ring. It is little-endian and never stored.
  *
  * <pre>
  *   0        8        16       20       24
@@ -16,22 +16,16 @@ import org.agrona.MutableDirectBuffer;
 public final class ReplyDescriptor {
     /** The only message type of a reply ring. */
     public static final int REPLY = 1;
-    /** Offset of the body. */
     public static final int HEADER_LENGTH = 24;
     /**
-     * A reply with a body up to this many bytes always finds room: a client's window is counted in slots of this size, and larger bodies may
-     * only use what the window leaves free.
+     * A reply with a body up to this length always fits, because the ring reserves such a slot for each request in flight. Larger bodies may use only
+     * the unreserved space.
      */
     public static final int SMALL_BODY_MAX = 72;
 
     private ReplyDescriptor() {
     }
 
-    /**
-     * @param offset        of the claimed message.
-     * @param correlationId what the client gave with its request.
-     * @param index         of the command or the query; −1 for a refusal.
-     */
     public static void encodeHeader(
         final MutableDirectBuffer buffer, final int offset, final long correlationId, final long index, final int status) {
         buffer.putLong(offset, correlationId);
@@ -40,12 +34,11 @@ public final class ReplyDescriptor {
         buffer.putInt(offset + 20, 0);
     }
 
-    /** @return what the client gave with its request. */
     public static long correlationId(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset);
     }
 
-    /** @return log index of the command, or the applied index a query was answered at; −1 for a refusal. */
+    /** Returns the log index of a command, the applied index at which a query was answered, or -1 for a refusal. */
     public static long index(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + 8);
     }

@@ -7,8 +7,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Memory of rings and other large off-heap buffers, from {@link NativeMemory}. A released ring stays addressable while anything refers to its buffer,
- * so an agent that answers a client that has just left does no harm.
+ * Allocates rings and other large off-heap buffers from {@link NativeMemory}. Released memory stays addressable while its buffer is reachable, so an
+ * agent can safely reply to a client that has just disconnected.
  */
 public final class RingMemory {
     private static final int ALIGNMENT = 128;
@@ -17,16 +17,14 @@ public final class RingMemory {
     }
 
     /**
-     * Zeros.
+     * Allocates {@code length} zeroed bytes, aligned to two cache lines.
      *
-     * @param length  in bytes.
-     * @param setting that says how long it is, for who has to make it smaller.
-     * @return aligned to two cache lines.
-     * @throws EngineException when the process may not have so much.
+     * @param setting the configuration key that sets the length, for the error message.
+     * @throws EngineException if the process cannot allocate that much.
      */
     public static UnsafeBuffer allocate(final int length, final String setting) {
         try {
-            // A ring in use ends up entirely resident. One that is larger than the heap must be allowed by the direct-memory limit.
+            // A ring in use eventually becomes fully resident, so one that is larger than the heap is checked against the direct-memory limit.
             return new UnsafeBuffer(
                 length > Runtime.getRuntime().maxMemory() ? BufferUtil.allocateDirectAligned(length, ALIGNMENT) : NativeMemory.allocate(length));
         } catch (final OutOfMemoryError ex) {
@@ -37,11 +35,7 @@ public final class RingMemory {
         }
     }
 
-    /**
-     * Returns the physical memory at once; a late reader finds zeros. Any thread.
-     *
-     * @param memory that {@link #allocate} gave.
-     */
+    /** Frees the physical memory of a buffer from {@link #allocate} at once. A late reader sees zeros. Any thread may call this. */
     public static void release(final DirectBuffer memory) {
         NativeMemory.release(memory.byteBuffer());
     }

@@ -30,10 +30,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The one agent that blocks on the device: fsyncs groups of appended records, stores hard state, truncates and compacts the log.
+ * Performs the blocking log I/O: fsyncs appended records, stores the hard state, and truncates and compacts the log.
  *
- * <p>Any failed fsync is fatal and never retried: the kernel marks the pages clean, a second fsync that succeeds proves nothing
- * (<i>Can Applications Recover from fsync Failures?</i>, ATC'20). The exception leaves {@link #doWork()} and stops the node.
+ * <p>A failed fsync is fatal and is never retried. The kernel marks the pages clean, so a successful retry would prove nothing (<i>Can Applications
+ * Recover from fsync Failures?</i>, ATC'20). The exception propagates from {@link #doWork()} and stops the node.
  */
 public final class SyncerAgent implements Agent {
     private static final long PARK_GATHERING_NS = TimeUnit.MICROSECONDS.toNanos(1);
@@ -56,18 +56,16 @@ public final class SyncerAgent implements Agent {
     private final BackgroundPark park;
     private final Backoff backoff = new Backoff();
     private final Span hardStateSpan = new Span(Operation.FSYNC);
-    /** Null where no commit waits for an fsync, or time is not the machine's. */
+    /** Told about each fsync, so that background I/O can yield to commits. Null if commits wait for no fsync, or the engine is simulated. */
     private final IoBudget budget;
     private long lastForceNs;
 
     /**
-     * @param settings        of the node.
-     * @param storage         of the node.
-     * @param requests        to this agent.
-     * @param sequencerWakeup after each of them, and after a force.
-     * @param statistics      hear of forces, and of damage.
-     * @param isForcedInline  true where the thread that takes commands runs this agent.
-     * @param clients         whose blocked callers a group waits for.
+     * Creates the Syncer.
+     *
+     * @param sequencerWakeup is signalled after each request and each fsync.
+     * @param isForcedInline true if the Sequencer's thread runs this agent.
+     * @param clients supplies the blocked callers that group commit waits for.
      */
     public SyncerAgent(
         final NodeSettings settings,
@@ -92,7 +90,8 @@ public final class SyncerAgent implements Agent {
         intervalNs = configuration.durationNs(ConfigKeys.DURABILITY_INTERVAL);
         park = new BackgroundPark(log, PARK_BUSY_NS, PARK_IDLE_NS);
         budget = level == Durability.GROUP && settings.backgroundThreads() && clock instanceof SystemNanoClock ? log.ioBudget() : null;
-        // A Syncer with a thread of its own holds nobody up while it forces; agents that are turned by hand come as late as whoever turns them wants.
+        // Delay fsyncs only if they run inline. A Syncer thread blocks no appends, and without background threads the time between cycles is
+        // arbitrary.
         gathering = new GroupCommit(
             isForcedInline && settings.backgroundThreads() ? configuration.durationNs(ConfigKeys.DURABILITY_GATHER) : 0, clients::blockedCallerCount);
     }
@@ -131,7 +130,7 @@ public final class SyncerAgent implements Agent {
         } else if (level != Durability.GROUP) {
             work += log.forceFull();
         } else if (log.appendedPosition() != log.durablePosition()) {
-            // Commands wait for company: who slept now would come too late for them.
+            // Group commit is waiting for more commands. Report work, because a full park would overshoot its deadline.
             if (!gathering.isDraining() && !backoff.tryYield()) {
                 LockSupport.parkNanos(PARK_GATHERING_NS);
             }
@@ -146,7 +145,7 @@ public final class SyncerAgent implements Agent {
         return work + log.sealShortened(requests.releasedBelow()) + relieve();
     }
 
-    /** @return how long this agent's own thread may park after a cycle without work; requests wake it. */
+    /** Returns the park timeout of the Syncer's thread after an idle cycle. A request ends the park early. */
     public long parkNs() {
         final long parkNs = park.nextNs(log.allocator().isOutOfSpace());
         if (level != Durability.INTERVAL) {
@@ -157,7 +156,7 @@ public final class SyncerAgent implements Agent {
         return isIdle ? parkNs : Math.min(intervalNs, PARK_BUSY_NS);
     }
 
-    /** One segment after the other, until the allocator has something to recycle. */
+    /** On a full disk, compacts one segment per cycle until the allocator has a segment to recycle. */
     private int relieve() {
         final long firstIndex = log.firstIndex();
         if (!log.allocator().isOutOfSpace() || requests.relieveBelow() <= firstIndex) {
@@ -167,7 +166,7 @@ public final class SyncerAgent implements Agent {
         return log.firstIndex() == firstIndex ? 0 : 1;
     }
 
-    /** What is suspected to be damaged is looked at, what peers sent for it is put back. */
+    /** Examines records that are suspected to be damaged, and writes the intact copies that peers have sent. */
     private int mend() {
         int work = 0;
         if (repairs.isAnySuspect()) {
