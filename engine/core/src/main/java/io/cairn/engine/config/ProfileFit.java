@@ -15,11 +15,11 @@ import static io.cairn.engine.config.ConfigKeys.WAL_SEGMENTS_AHEAD;
 import static io.cairn.engine.config.ThreadChoice.DEDICATED_CORES_MIN;
 
 /**
- * Replaces those values of a profile that need more cores than the process has with the defaults, and records the reason as their origin. One core
- * is left for the application. A value that the user set is never changed; its spinning threads get their cores first.
+ * Adapts a profile to the available cores, leaving one for the application. Profile values that need more cores revert to their defaults, and their
+ * origin text records why. Values set by the user never change, and their spinning threads get cores first.
  */
 final class ProfileFit {
-    /** More background work pays off only if it does not take the core of a caller. */
+    /** Keys by which a profile adds background work. That work pays off only if it has a spare core. */
     private static final List<ConfigKey> BACKGROUND_KEYS = List.of(IDLE_SNAPSHOTTER, WAL_SEGMENTS_AHEAD, WAL_PRETOUCH);
 
     private final EffectiveConfiguration configuration;
@@ -32,7 +32,7 @@ final class ProfileFit {
         limits = configuration.limits();
     }
 
-    /** Changes {@code settings}, which back {@code configuration}. */
+    /** Modifies {@code settings}, the map that backs {@code configuration}. */
     static void apply(final EffectiveConfiguration configuration, final Map<ConfigKey, Setting> settings) {
         final ProfileFit fit = new ProfileFit(configuration, settings);
         fit.fitMode();
@@ -49,7 +49,7 @@ final class ProfileFit {
         }
     }
 
-    /** The agents spin all or none, because a command passes each of them. The media driver comes after them. */
+    /** Lets all agents spin or none, because a command passes through each of them. The media driver spins only if cores remain after that. */
     private void fitSpinning() {
         final ThreadChoice wanted = threads();
         final boolean isDriverOpen = isFromProfile(IDLE_DRIVER) && wanted.spins(IDLE_DRIVER);
@@ -73,7 +73,7 @@ final class ProfileFit {
         };
     }
 
-    /** Those of a member, which has every thread that a single node has. */
+    /** Returns the threads of a cluster member, which are a superset of those of a single node. */
     private ThreadChoice threads() {
         return ThreadChoice.of(configuration, true, true);
     }

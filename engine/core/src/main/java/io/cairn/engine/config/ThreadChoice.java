@@ -19,14 +19,14 @@ import static io.cairn.engine.config.ConfigKeys.SYNCER_THREAD;
 import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
 
 /**
- * The threads of one node: {@code auto} resolved for the cores of its configuration, and which threads spin. The engine, its warning and the tools
- * all read this class. Immutable, any thread.
- * <p>
- * Threads that outnumber the cores wait for time slices of milliseconds. So on one or two cores the waiting caller runs the engine, fsync included.
- * With more cores, and on a member, the Syncer has its own thread, so that commands and messages are handled during an fsync.
+ * Decides which threads a node runs. It resolves {@code auto} for the available cores, and determines which threads spin. The engine, its warnings
+ * and the tools all use this class. Immutable.
+ *
+ * <p>Threads that outnumber the cores wait milliseconds for a time slice. So on one or two cores the waiting caller runs the engine, fsync included.
+ * With more cores, and on a cluster member, the Syncer has its own thread, so that commands and messages are handled during an fsync.
  */
 public final class ThreadChoice {
-    /** The Sequencer, the Applier and the application. */
+    /** One core each for the Sequencer, the Applier and the application. */
     static final int DEDICATED_CORES_MIN = 3;
     static final List<ConfigKey> IDLE_KEYS = List.of(IDLE_SEQUENCER, IDLE_APPLIER, IDLE_SYNCER, IDLE_SNAPSHOTTER, IDLE_DRIVER);
 
@@ -45,26 +45,22 @@ public final class ThreadChoice {
     }
 
     /**
-     * Resolves the threads of a node.
+     * Resolves the threads of a node from its configuration.
      *
-     * @param configuration of the node; it knows the cores.
-     * @param isMember      true for a member of a cluster.
-     * @param isMovable     true if any thread may run the state machine, as with the key-value machine. A custom one may rely on a single thread.
-     * @return the threads that such a node runs.
+     * @param isMember true for a member of a cluster.
+     * @param isMovable true if any thread may run the state machine, as with the key-value machine. A custom one may rely on a single thread.
      */
     public static ThreadChoice of(final EffectiveConfiguration configuration, final boolean isMember, final boolean isMovable) {
         return new ThreadChoice(configuration, isMember, isMovable);
     }
 
     /**
-     * The rule behind {@link #mode()}.
+     * Resolves a threading mode; the result is never {@code auto}.
      *
      * @param configured the value of {@code threading.mode}.
-     * @param durability of the node.
-     * @param cores      that the process may use.
-     * @param isMember   true for a member of a cluster.
-     * @param isMovable  true if any thread may run the state machine.
-     * @return the mode in effect, never {@code auto}.
+     * @param cores the number of cores that the process may use.
+     * @param isMember true for a member of a cluster.
+     * @param isMovable true if any thread may run the state machine.
      */
     public static ThreadingMode of(
         final ThreadingMode configured, final Durability durability, final int cores, final boolean isMember, final boolean isMovable) {
@@ -81,13 +77,13 @@ public final class ThreadChoice {
     }
 
     /**
-     * The rule behind {@link #driver()}. A Sequencer that runs the media driver can sleep until a message arrives, whereas a driver thread has to
-     * poll. So the driver gets a thread only if it and every agent have a core, or if the application runs the Sequencer at unknown times.
+     * Resolves a media driver mode; the result is never {@code auto}. A Sequencer that runs the driver can sleep until a message arrives, whereas a
+     * driver thread must poll. So the driver gets a thread only if it and every agent have a core, or if the application decides when the Sequencer
+     * runs.
      *
      * @param configured the value of {@code cluster.driver}.
-     * @param mode       of the node's threads.
-     * @param cores      that the process may use.
-     * @return the driver mode in effect, never {@code auto}.
+     * @param mode the resolved threading mode.
+     * @param cores the number of cores that the process may use.
      */
     public static DriverMode driverOf(final DriverMode configured, final ThreadingMode mode, final int cores) {
         if (configured != DriverMode.AUTO) {
@@ -97,37 +93,36 @@ public final class ThreadChoice {
         return mode == ThreadingMode.INVOKER || hasCore ? DriverMode.SHARED : DriverMode.INVOKER;
     }
 
-    /** @return the cores that the choice was made for. */
+    /** Returns the number of cores that this choice assumes. */
     public int cores() {
         return configuration.limits().cores();
     }
 
-    /** @return the threading mode in effect, never {@code auto}. */
+    /** Returns the threading mode in effect, never {@code auto}. */
     public ThreadingMode mode() {
         return mode;
     }
 
-    /** @return who runs the media driver of a member, never {@code auto}. */
+    /** Returns how a member's media driver is run, never {@code auto}. */
     public DriverMode driver() {
         return driverOf(configuration.choice(CLUSTER_DRIVER, DriverMode.class), mode, cores());
     }
 
     /**
-     * Only under {@code group}, where a command waits for the fsync anyway. At the other levels an fsync must not hold up commands.
-     *
-     * @return true if the thread that appends to the log also fsyncs it.
+     * Returns true if the thread that appends to the log also fsyncs it. This requires {@code group} durability, where commands wait for the fsync
+     * anyway. At the other levels an fsync must not delay commands.
      */
     public boolean syncsInline() {
         return mode != ThreadingMode.DEDICATED && mode != ThreadingMode.SHARED && durability == Durability.GROUP &&
             !configuration.bool(SYNCER_THREAD);
     }
 
-    /** @return the number of threads that keep a core busy while the node is idle: those with {@code busy-spin} or {@code yield}. */
+    /** Returns the number of threads that keep a core busy while the node is idle: those with {@code busy-spin} or {@code yield}. */
     public int spinningThreads() {
         return spinningKeys().stream().mapToInt(this::threads).sum();
     }
 
-    /** @return one line with the remedy, if the spinning threads leave no core for the application. */
+    /** Returns a one-line warning with a remedy if the spinning threads leave no core for the application. */
     public Optional<String> warning() {
         final int count = spinningThreads();
         if (count < cores()) {
@@ -138,7 +133,7 @@ public final class ThreadChoice {
             coresText(cores()) + ", so commands can wait for milliseconds: use backoff instead, or give the process " + coresText(count + 1));
     }
 
-    /** @return for example {@code dedicated, media driver shared, 3 spinning threads (sequencer, applier, driver)}. */
+    /** Describes the threads, for example {@code dedicated, media driver shared, 3 spinning threads (sequencer, applier, driver)}. */
     @Override
     public String toString() {
         final List<String> parts = new ArrayList<>(List.of(ConfigKey.word(mode)));
@@ -173,7 +168,7 @@ public final class ThreadChoice {
         return hasThread ? 1 : 0;
     }
 
-    /** Appends what {@code auto} resolves to, to the origins in {@code settings}, which back {@code configuration}. */
+    /** Appends the resolved value of each {@code auto} setting to its origin text. {@code settings} is the map that backs {@code configuration}. */
     static void explain(final EffectiveConfiguration configuration, final Map<ConfigKey, Setting> settings) {
         final ThreadChoice node = of(configuration, false, true);
         final ThreadChoice member = of(configuration, true, true);

@@ -9,13 +9,13 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One agent on a thread of its own, until it is stopped or ends itself.
+ * Runs one agent on its own thread until it is stopped or terminates.
  *
- * <p>Unlike Agrona's runner it never interrupts its thread: an interrupt closes the file that is being written or forced, and a force that
- * fails stops the node for good. And {@link #stop()} comes back only when the agent has ended, however long its last duty cycle takes and
- * whether or not the caller was interrupted: what the agent reads is unmapped next.
+ * <p>Unlike Agrona's {@code AgentRunner}, it never interrupts the thread: an interrupt closes the file being written or fsynced, and a failed fsync
+ * stops the node. {@link #stop()} waits for the agent without a timeout, even if the caller is interrupted, because the agent's memory is unmapped
+ * next.
  *
- * <p>Owner: whoever starts and stops it.
+ * <p>Owner: the thread that starts and closes the engine.
  */
 final class AgentThread implements Runnable {
     private final Agent agent;
@@ -25,12 +25,7 @@ final class AgentThread implements Runnable {
     private volatile Thread thread;
     private volatile boolean stopping;
 
-    /**
-     * @param agent        to be run.
-     * @param idleStrategy between its duty cycles.
-     * @param failure      where its exception goes.
-     * @param priority     of {@link Thread}; the system looks at it where the JVM was told to hand it on (docs/decisions/pipeline.md).
-     */
+    /** @param priority a {@link Thread} priority. It has an effect only if the JVM passes priorities to the OS (docs/decisions/pipeline.md). */
     AgentThread(final Agent agent, final IdleStrategy idleStrategy, final EngineFailure failure, final int priority) {
         this.agent = agent;
         this.idleStrategy = idleStrategy;
@@ -42,7 +37,7 @@ final class AgentThread implements Runnable {
         thread = threadFactory.newThread(this);
         thread.setName(agent.roleName());
         thread.setPriority(priority);
-        // Returns at once. It loads the class that stop() needs, which a full heap could not.
+        // Returns at once, as the thread has not started. It loads the class that stop() needs, which would fail on a full heap.
         ThreadEnd.await(thread);
         thread.start();
     }
@@ -52,12 +47,12 @@ final class AgentThread implements Runnable {
         try {
             agent.onStart();
             while (!stopping) {
-                // Somebody else's interrupt must not turn parking into spinning, nor fail whatever opens or maps a file.
+                // Clear any interrupt from outside. It would turn parking into spinning, and fail any attempt to open or map a file.
                 Thread.interrupted();
                 idleStrategy.idle(agent.doWork());
             }
         } catch (final AgentTerminationException ex) {
-            // The agent's own way to end; where it ends because of an error, that was reported before.
+            // The agent has terminated itself. If an error was the cause, it has already been reported.
         } catch (final Throwable ex) {
             failure.report(ex);
         } finally {
@@ -74,7 +69,7 @@ final class AgentThread implements Runnable {
         }
     }
 
-    /** Ends the agent after its current duty cycle and waits for it. */
+    /** Stops the agent after its current duty cycle, and waits for the thread to end. */
     void stop() {
         stopping = true;
         LockSupport.unpark(thread);

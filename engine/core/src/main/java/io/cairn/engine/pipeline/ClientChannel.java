@@ -11,36 +11,30 @@ import org.agrona.concurrent.ringbuffer.RingBuffer;
 public final class ClientChannel {
     private final io.cairn.engine.pipeline.link.ClientChannel channel;
 
-    /**
-     * @param id                 slot in the registry.
-     * @param replies            the ring the client polls.
-     * @param smallReservedBytes of it, kept for small replies.
-     */
+    /** Creates a channel over a reply ring, of which {@code smallReservedBytes} are reserved for small replies. */
     public ClientChannel(final int id, final RingBuffer replies, final int smallReservedBytes) {
         channel = new io.cairn.engine.pipeline.link.ClientChannel(id, replies, smallReservedBytes);
     }
 
-    /** @return the channel that this one delegates to. */
+    /** Returns the channel that this wrapper delegates to. */
     public io.cairn.engine.pipeline.link.ClientChannel unwrap() {
         return channel;
     }
 
-    /** @return slot in the registry. */
     public int id() {
         return channel.id();
     }
 
-    /** @return the ring the client polls. */
     public RingBuffer replies() {
         return channel.replies();
     }
 
-    /** Counts a request that was refused because the ring or the window was full. */
+    /** Counts a request that was rejected because the ingress ring or the in-flight window was full. */
     public void onBackPressured() {
         channel.onBackPressured();
     }
 
-    /** @return whether the ring has room for a reply body of this length. */
+    /** Returns true if the ring has room for a reply body of this length. */
     public boolean admitsBody(final int bodyLength) {
         return channel.admitsBody(bodyLength);
     }

@@ -6,8 +6,8 @@ import io.cairn.engine.pipeline.syncer.SyncerAgent;
 import org.agrona.concurrent.Agent;
 
 /**
- * Sequencer and Applier on one thread, the application's or the engine's own, so that the hop between them disappears; and between them the Syncer,
- * where a command waits for its force. After it the Sequencer looks again at what is durable, so that one cycle takes a command all the way.
+ * Runs the Sequencer and then the Applier on one thread, which saves a handoff between threads. If fsyncs run inline, the Syncer runs between them
+ * and the Sequencer then advances the commit index, so that a command completes in one duty cycle.
  */
 final class CombinedAgents implements Agent {
     private final String roleName;
@@ -15,12 +15,7 @@ final class CombinedAgents implements Agent {
     private final ApplierAgent applier;
     private final SyncerAgent syncer;
 
-    /**
-     * @param roleName  of the thread.
-     * @param sequencer first.
-     * @param applier   last.
-     * @param syncer    the Syncer, or null where that has a thread of its own.
-     */
+    /** @param syncer null if the Syncer has its own thread. */
     CombinedAgents(final String roleName, final SequencerAgent sequencer, final ApplierAgent applier, final SyncerAgent syncer) {
         this.roleName = roleName;
         this.sequencer = sequencer;

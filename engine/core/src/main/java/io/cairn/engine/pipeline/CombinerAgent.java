@@ -5,13 +5,14 @@ import io.cairn.engine.pipeline.link.WakeupIdleStrategy;
 import org.agrona.concurrent.Agent;
 
 /**
- * What the engine's own thread runs where callers drive too: the same agent, while it has the lock. Where callers drove a moment ago, and nobody
- * called this thread, it sleeps again at once: they do what they wait for themselves, and one that is about to be put aside for another thread must
- * not hold the lock meanwhile. What nobody waits for is found at the end of the first sleep in which no caller drove; where there is more and more of
- * it, such as the commands of clients elsewhere, this thread waits for work as it does in other modes.
+ * Runs the engine on its own thread in {@code callers} mode, under the {@link CombinerLock}. If callers have just run the engine and have not
+ * signalled this thread, it parks again at once. They do their own work, and this thread could block them by being preempted while it holds the lock.
+ *
+ * <p>Work that no caller waits for is picked up after the first park during which no caller ran the engine. If such work keeps arriving, for example
+ * from remote clients, this thread idles as it does in the other modes.
  */
 final class CombinerAgent implements Agent {
-    /** Cycles with work and without a caller between them, after which this thread is the one that drives. */
+    /** After this many busy cycles with no caller in between, this thread resumes spinning and yielding before it parks. */
     private static final int ALONE_MIN = 8;
 
     private final Agent delegate;
@@ -21,12 +22,6 @@ final class CombinerAgent implements Agent {
     private boolean isResting;
     private int aloneCount;
 
-    /**
-     * @param delegate     that is run.
-     * @param combinerLock         of who runs it.
-     * @param idleStrategy of the thread.
-     * @param park         of that strategy.
-     */
     CombinerAgent(final Agent delegate, final CombinerLock combinerLock, final WakeupIdleStrategy idleStrategy, final IdlePark park) {
         this.park = park;
         this.delegate = delegate;
@@ -42,7 +37,7 @@ final class CombinerAgent implements Agent {
     @Override
     public int doWork() throws Exception {
         final boolean isCalled = combinerLock.isWanted();
-        // A thread looks for work twice before it parks. A caller whose core it has taken cannot have run in between.
+        // This method runs twice before each park, and a caller preempted by this thread cannot run in between. So the standby persists.
         final boolean wasLent = combinerLock.wasLent() || park.isStandingBy();
         park.standBy(wasLent && !isCalled && idleStrategy.parks());
         aloneCount = wasLent ? 0 : aloneCount;
@@ -54,7 +49,7 @@ final class CombinerAgent implements Agent {
             return 0;
         }
         if (!combinerLock.takeBack()) {
-            // The caller who drives calls again where something is left.
+            // The caller that holds the lock signals this thread again if work remains.
             idleStrategy.rest();
             return 0;
         }
@@ -67,7 +62,7 @@ final class CombinerAgent implements Agent {
         }
     }
 
-    /** No caller drives after this. */
+    /** Takes the lock permanently, so that no caller runs the engine after it has closed. */
     @Override
     public void onClose() {
         combinerLock.keep();

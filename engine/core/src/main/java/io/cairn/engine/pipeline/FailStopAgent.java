@@ -8,9 +8,8 @@ import org.agrona.concurrent.AgentTerminationException;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Runs an agent until it, or any other agent of the engine, fails: the first exception is kept as the engine's failure and every agent ends
- * at its next duty cycle. Also measures the longest duty cycle that did work; where the application's own thread waits for the two looks at the
- * clock, of every so many cycles one.
+ * Runs an agent until any agent of the engine fails. The first exception is recorded as the engine's failure, and every agent terminates at its next
+ * duty cycle. Also tracks the longest duty cycle that did work.
  */
 final class FailStopAgent implements Agent {
     private final Agent delegate;
@@ -19,18 +18,12 @@ final class FailStopAgent implements Agent {
     private final EngineStatistics.AgentRole role;
     private final NanoClock clock;
     private final int timedEvery;
-    /** Allocated ahead, because the failure may be a full heap. */
+    /** Preallocated, because the failure may be a full heap. */
     private final AgentTerminationException termination = new AgentTerminationException("the engine has failed");
     private int untimed;
     private long cycleMaxNs;
 
-    /**
-     * @param delegate   that is run.
-     * @param reports    take its failure, and its longest duty cycle.
-     * @param role       under which that is reported.
-     * @param clock      monotonic.
-     * @param timedEvery of so many cycles one is measured.
-     */
+    /** @param timedEvery one in this many duty cycles is timed. Sampling spares application threads the cost of reading the clock. */
     FailStopAgent(
         final Agent delegate,
         final AgentReports reports,
@@ -63,7 +56,7 @@ final class FailStopAgent implements Agent {
         }
     }
 
-    /** Where each cycle is measured this writes nothing: the same of another thread may lie beside it in memory. */
+    /** Writes no field if every cycle is timed, to avoid false sharing with another thread's instance. */
     private boolean isTimed() {
         if (timedEvery == 1) {
             return true;

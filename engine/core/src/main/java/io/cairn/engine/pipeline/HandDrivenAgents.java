@@ -7,8 +7,8 @@ import org.agrona.concurrent.Agent;
 import java.util.SplittableRandom;
 
 /**
- * Every agent of an engine on one thread, one duty cycle at a time, in an order drawn from a seed: what threads do by chance happens here by
- * choice, and again.
+ * Runs all agents on one thread for deterministic simulation. Each duty cycle runs one agent, chosen by a seeded random generator, so that any
+ * interleaving can be reproduced.
  */
 final class HandDrivenAgents implements Agent {
     private static final int SLOW_ONE_OF = 20;
@@ -18,10 +18,7 @@ final class HandDrivenAgents implements Agent {
     private final SimulationHooks hooks;
     private final Agent[] agents;
 
-    /**
-     * @param settings give the seed of the order, and the agents that are slow or blocked.
-     * @param agents   to be driven.
-     */
+    /** @param settings supplies the seed, and which agents are slow or blocked. */
     HandDrivenAgents(final NodeSettings settings, final Agent... agents) {
         random = new SplittableRandom(settings.scheduleSeed());
         slow = settings.slowAgent();

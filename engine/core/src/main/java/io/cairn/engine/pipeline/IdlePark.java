@@ -12,15 +12,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * How long a thread of the pipeline may park. While the node is in use that is a millisecond, because not everything that is due is signalled. On
- * an idle single node it grows with each park, up to a limit and never past the next timer. Owner: that thread.
- * <p>
- * A caller that runs the engine may set an earlier timer meanwhile. It finishes its cycle and then checks {@link #isLong()}, whereas this thread
- * sets that flag and then checks for activity, so one of them sees the other.
+ * Computes the park timeout of the Sequencer's or the Applier's thread. On an active node it is one millisecond, because some work arrives without a
+ * signal. On an idle single node it grows with each park, up to a limit and never past the next timer. Owner: the parking thread.
+ *
+ * <p>A caller that runs the engine may set an earlier timer during a long park. The caller finishes its cycle and then checks {@link #isLong()},
+ * whereas the parking thread sets that flag and then checks for activity, so at least one sees the other's write.
  */
 final class IdlePark implements LongSupplier {
     private static final long SHORT_MS = 1;
-    /** While callers run their commands directly, and so leave none behind. Each wake-up may take the core of one. */
+    /**
+     * The timeout while callers submit direct commands, which leave no work for this thread. It is longer because each wake-up may preempt a caller.
+     */
     private static final long STANDBY_MS = 4;
     private static final long LONG_MS = 250;
     private static final int GROWTH = 4;
@@ -42,11 +44,11 @@ final class IdlePark implements LongSupplier {
         this.counts = counts;
         clock = settings.epochClock();
         final long tickMs = TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL));
-        // A member has heartbeats and election timeouts.
+        // A cluster member must wake up for heartbeats and election timeouts.
         limitMs = settings.member() ? SHORT_MS : Math.min(LONG_MS, tickMs / 8);
     }
 
-    /** @return the length of the next park in nanoseconds. */
+    /** Returns the timeout of the next park, in nanoseconds. */
     @Override
     public long getAsLong() {
         if (isStandingBy) {
@@ -70,12 +72,12 @@ final class IdlePark implements LongSupplier {
         return TimeUnit.MILLISECONDS.toNanos(parkMs);
     }
 
-    /** Grows with each request, also with one that does not take the ring. */
+    /** Returns a counter that grows with every request, including direct commands that bypass the ring. */
     private long requests() {
         return path.ingress().producerPosition() + combinerLock.lentCount();
     }
 
-    /** Whether the thread leaves the engine to its callers until after the next park. */
+    /** Returns true if this thread leaves the engine to its callers until its next park ends. */
     boolean isStandingBy() {
         return isStandingBy;
     }
@@ -84,14 +86,14 @@ final class IdlePark implements LongSupplier {
         isStandingBy = value;
     }
 
-    /** The caller that runs a duty cycle. */
+    /** Records whether the caller that is running a duty cycle has submitted a direct command. */
     void onLent(final boolean isDirect) {
         if (wasDirect != isDirect) {
             wasDirect = isDirect;
         }
     }
 
-    /** Any thread. */
+    /** Returns true if the thread may park for more than a millisecond. Any thread may call this. */
     boolean isLong() {
         return isLong;
     }

@@ -50,10 +50,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The four agents over one node's storage, wired by rings and positions, and the threads that run them.
+ * Connects a node's Sequencer, Syncer, Applier and Snapshotter with rings and positions, and runs them. Clients submit requests through
+ * {@link #ingress()} and receive replies through {@link #clients()}.
  *
- * <p>Owner: the thread that launches and closes the engine; {@link #doWork()} belongs to the application's thread in invoker mode. Clients
- * reach it through {@link #ingress()} and {@link #clients()}.
+ * <p>Owner: the thread that starts and closes the engine. In invoker mode an application thread calls {@link #doWork()}.
  */
 public final class Pipeline implements AutoCloseable {
     private static final int CLIENTS_MAX = 512;
@@ -73,9 +73,9 @@ public final class Pipeline implements AutoCloseable {
     private final ApplierRequests applierRequests;
     private final SnapshotterAgent snapshotter;
     private final SequencerAgent sequencer;
-    /** What the application's thread runs, null where the engine has threads for everything. */
+    /** The agent that the application runs in invoker mode; null in other modes. */
     private final FailStopAgent invoked;
-    /** What callers run while they wait, null where they only wait. */
+    /** The agent that waiting callers run in {@code callers} mode; null in other modes. */
     private final FailStopAgent lent;
     private final CombinerLock combinerLock;
     private final IdlePark park;
@@ -85,11 +85,11 @@ public final class Pipeline implements AutoCloseable {
     private volatile boolean hasEnded;
 
     /**
-     * @param settings      of the node.
-     * @param storage       opened; closed by its owner, after this.
-     * @param failure       where an agent's exception goes.
-     * @param statistics    takes what the agents report.
-     * @param member        who this node is among others; its transport is closed with the pipeline.
+     * Creates the agents without starting them.
+     *
+     * @param storage must be open. The caller closes it after closing the pipeline.
+     * @param failure records the first exception of any agent.
+     * @param member this node's cluster settings. The pipeline closes its transport.
      */
     public Pipeline(
         final NodeSettings settings,
@@ -154,9 +154,9 @@ public final class Pipeline implements AutoCloseable {
     }
 
     /**
-     * Start the threads, lead, and apply everything that is in the log.
+     * Starts the threads. A single node also elects itself and replays its log before this returns.
      *
-     * @throws EngineException when an agent failed meanwhile.
+     * @throws EngineException if an agent fails during startup.
      */
     public void start() {
         if (member.transport() == null) {
@@ -176,9 +176,9 @@ public final class Pipeline implements AutoCloseable {
     }
 
     /**
-     * Any thread.
+     * Checks that the engine is running. Any thread may call this.
      *
-     * @throws EngineException when the engine was closed, or stopped by itself.
+     * @throws EngineException if the engine is closed or has failed.
      */
     public void checkRunning() {
         if (failure.isFailed()) {
@@ -206,7 +206,7 @@ public final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** There is nothing to do until another thread has done something: where there is no other, waiting would change nothing. */
+    /** Parks briefly while another thread makes progress. Without background threads there is nothing to wait for. */
     private void pause() {
         if (backgroundThreads) {
             LockSupport.parkNanos(WAIT_NS);
@@ -214,10 +214,10 @@ public final class Pipeline implements AutoCloseable {
     }
 
     /**
-     * In invoker mode: one duty cycle of Sequencer, Syncer and Applier on the caller's thread. Otherwise nothing. An interrupt of that thread is the
-     * application's: it is kept from whatever opens or maps a file meanwhile, which would fail, and given back.
+     * In invoker mode, runs one duty cycle on the calling thread; otherwise does nothing. A pending interrupt is cleared during the cycle, because it
+     * would fail file operations, and is restored afterwards.
      *
-     * @return amount of work done.
+     * @return the amount of work done.
      */
     public int doWork() {
         if (invoked == null || hasEnded() || !combinerLock.take()) {
@@ -226,7 +226,7 @@ public final class Pipeline implements AutoCloseable {
         try {
             return cycle(invoked);
         } catch (final AgentTerminationException ex) {
-            // The failure is on record by now: isOpen() is false, and whoever waits is told.
+            // The failure is already recorded, so isOpen() is false. Fail the pending control requests.
             control().end();
             return 0;
         } finally {
@@ -234,22 +234,22 @@ public final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** @return true where a caller who waits does the engine's work, by {@link #lend()}. */
+    /** Returns true if waiting callers run the engine themselves, through {@link #lend()}. */
     public boolean isLent() {
         return lent != null;
     }
 
     /**
-     * A thread that waits for the engine does its work meanwhile, for one duty cycle, where threads are lent; any thread. Nothing happens while
-     * another one drives, or where the caller's stack has no room: then the engine's own thread is called.
+     * In {@code callers} mode, runs one duty cycle on a thread that is waiting for the engine. Does nothing if another thread is running the engine.
+     * If the caller's stack is nearly full, wakes the engine's thread instead.
      *
-     * @return amount of work done.
+     * @return the amount of work done.
      */
     public int lend() {
         return lend(null);
     }
 
-    /** @return the channel of a new client in this process. */
+    /** Registers a client in this process and returns its channel. */
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
         channel.loadGauge(threading.callerGauge());
@@ -276,7 +276,7 @@ public final class Pipeline implements AutoCloseable {
             path.pending().direct(command);
             return cycle(lent);
         } catch (final AgentTerminationException ex) {
-            // On record: the engine's thread finds it and ends.
+            // The failure is already recorded. The engine's thread will see it and terminate.
             return 0;
         } finally {
             path.pending().direct(null);
@@ -287,11 +287,11 @@ public final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** With the lock: one duty cycle on the caller's thread, whose interrupts are the application's. */
+    /** Runs one duty cycle on the calling thread, which must hold the lock, and preserves its interrupt status. */
     private int cycle(final FailStopAgent agent) {
         final boolean interrupted = Thread.interrupted();
         try {
-            // Looked at again: the engine may have been closed, and its memory be gone, before the lock was had.
+            // Check again: the engine may have been closed and its memory freed before this thread got the lock.
             return hasEnded ? 0 : agent.doWork();
         } finally {
             if (interrupted) {
@@ -300,95 +300,85 @@ public final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** @return true until close begins or an agent fails. */
+    /** Returns true until closing begins or an agent fails. */
     public boolean isOpen() {
         return isOpen && !failure.isFailed();
     }
 
-    /** @return true once the agents have stopped, so that nothing more is answered. */
+    /** Returns true once the agents have stopped or failed, after which no more replies arrive. */
     public boolean hasEnded() {
         return hasEnded || failure.isFailed();
     }
 
-    /** @return how agents are run. */
     public ThreadingMode threadingMode() {
         return threading.mode;
     }
 
-    /** @return where requests go. */
     public ManyToOneRingBuffer ingress() {
         return path.ingress();
     }
 
-    /** @return who is connected. */
     public ClientRegistry clients() {
         return path.clients();
     }
 
-    /** After a request was written into the ingress ring: wakes a parked Sequencer. */
+    /** Wakes the Sequencer. Call it after writing a request into the ingress ring. */
     public void signalIngress() {
         sequencerWakeup.signal();
     }
 
-    /** @return true while this member leads and serves. */
+    /** Returns true while this node is the leader and has committed an entry in its term. */
     public boolean isLeader() {
         return path.positions().leading.get() != 0 && !hasEnded();
     }
 
-    /** @return true on a thread that {@link #close()} waits for: another one has to close then. */
+    /** Returns true if {@link #close()} would wait for the current thread, so that another thread must close the engine. */
     public boolean isOnAgentsThread() {
         return threading.isCurrent() || combinerLock.isMine();
     }
 
-    /** @return mask of the members that this one, as leader, does not hear. */
+    /** Returns a bit mask of the members that this leader has not heard from recently. */
     public long unheard() {
         return snapshotter.transferMailbox().unheard();
     }
 
-    /** @return last entry published in the log. */
     public long appendedIndex() {
         return path.positions().appended.get();
     }
 
-    /** @return how far each agent is. */
     public PipelinePositions positions() {
         return path.positions();
     }
 
-    /** @return last entry that is committed. */
     public long committedIndex() {
         return path.positions().committed.get();
     }
 
-    /** @return last entry applied. */
     public long appliedIndex() {
         return path.positions().applied.get();
     }
 
-    /** @return log time of the snapshot from which the state in use was restored. */
+    /** Returns the log time of the snapshot from which the current state was restored. */
     public long restoredTimestampMs() {
         return storage.state().timestampMs();
     }
 
-    /** @return bytes waiting in the ingress ring. */
     public long ingressDepthBytes() {
         return path.ingress().size();
     }
 
-    /** @return bytes waiting in the ring of queries from Sequencer to Applier. */
     public long queryDepthBytes() {
         return path.queries().size();
     }
 
-    /** @return what the agents counted. */
     public PipelineCounts counts() {
         return reports.counts();
     }
 
     /**
-     * Any thread (the driving one in invoker mode): a snapshot now.
+     * Requests a snapshot. Any thread may call this, except in invoker mode, where only the thread that runs the engine may.
      *
-     * @return completes with what was published.
+     * @return a future for the manifest of the published snapshot.
      */
     public CompletableFuture<SnapshotManifest> takeSnapshot() {
         if (hasEnded()) {
@@ -398,37 +388,33 @@ public final class Pipeline implements AutoCloseable {
         return snapshotter.demand();
     }
 
-    /**
-     * Any thread (the driving one in invoker mode): a compaction now.
-     *
-     * @return completes when it is done.
-     */
+    /** Requests a compaction. Any thread may call this, except in invoker mode, where only the thread that runs the engine may. */
     public CompletableFuture<CompactionStatus> compact() {
         return snapshotter.compact();
     }
 
-    /** @return progress of the compaction that runs, or the result of the last one. */
+    /** Returns the progress of the running compaction, or the result of the last one. */
     public CompactionStatus compactionStatus() {
         return snapshotter.compactionStatus();
     }
 
-    /** @return how long a restart would replay now. */
+    /** Estimates how long log replay would take if the node restarted now. */
     public long expectedReplayNs() {
         return snapshotter.expectedReplayNs();
     }
 
     /**
-     * A pinned version of the key-value state that includes every command acknowledged before this call. Any thread, but the driving one in
-     * invoker mode.
+     * Pins a version of the key-value state that includes every command acknowledged before this call. Any thread may call this, except in invoker
+     * mode, where only the thread that runs the engine may.
      *
-     * @return the view; close it soon, it keeps pages from being reused.
-     * @throws EngineException when the engine is closed or has failed.
+     * @return the view. Close it promptly, because it prevents pages from being reused.
+     * @throws EngineException if the engine is closed or has failed.
      */
     public ReadView readView() {
         checkRunning();
         ReadView view = null;
         NodeState state = null;
-        // A state that is being replaced cannot be viewed any more; the one that takes its place can.
+        // If the state is replaced during the wait, retry with the new state.
         while (isOpen && view == null && state != storage.state()) {
             state = storage.state();
             state.views().expectReaders(1);
@@ -451,15 +437,15 @@ public final class Pipeline implements AutoCloseable {
             if (member.transport() != null && path.positions().rebuiltIndex.get() >= 0) {
                 throw new EngineException("this member is rebuilding its state after a damaged page: try again, or ask another member");
             }
-            // Each time: the Applier parks again if read.view.interval has not passed yet.
+            // Signal on every iteration, because the Applier parks again if read.view.interval has not elapsed.
             applierRequests.wakeup().signal();
             awaitStep();
         }
     }
 
     /**
-     * A member stops campaigning. A leader also gives up leadership, and waits for that. Before {@link #close}; on the thread that drives in invoker
-     * mode.
+     * Stops this member from campaigning. A leader also transfers its leadership, and waits up to two election timeouts for that. Call it before
+     * {@link #close}; in invoker mode, on the thread that runs the engine.
      */
     public void handOver() {
         if (member.transport() == null || !backgroundThreads) {
@@ -476,12 +462,12 @@ public final class Pipeline implements AutoCloseable {
         }
     }
 
-    /** @return what may be asked of this member besides commands. */
+    /** Returns the interface for administrative requests to this member. */
     public MemberControl control() {
         return sequencer.control();
     }
 
-    /** Take no more requests, finish those taken, take a last snapshot, stop the threads. */
+    /** Stops accepting requests, finishes the accepted ones, takes a last snapshot and stops the threads. */
     @Override
     public void close() {
         isOpen = false;

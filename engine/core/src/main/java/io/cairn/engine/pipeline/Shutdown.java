@@ -41,7 +41,7 @@ record Shutdown(
         return isMember && (path.positions().rebuiltIndex.get() >= 0 || path.positions().applied.get() < log.firstIndex() - 1);
     }
 
-    /** Shortens the next start. Where it fails or takes too long, the log is replayed instead. */
+    /** Takes a snapshot to shorten the next startup. If it fails or times out, that startup replays the log instead. */
     void takeLastSnapshot() {
         if (timeoutNs == 0 || failure.isFailed() || !snapshotter.isWorthASnapshot()) {
             return;
@@ -55,13 +55,13 @@ record Shutdown(
         }
     }
 
-    /** Requests that slipped in behind the last look at the ring: no agent runs any more, so this thread may read it. */
+    /** Refuses the requests that arrived after the Sequencer's last cycle. The agents have stopped, so this thread may read the ring. */
     void refuseLate() {
         final ReplyPublisher replies = new ReplyPublisher(path.clients());
         final MessageHandler refusal = (typeId, buffer, offset, length) -> replies.refuse(
             IngressDescriptor.clientId(buffer, offset), IngressDescriptor.correlationId(buffer, offset), ReplyStatus.CLOSED);
         path.ingress().read(refusal);
-        // The first may have come to the end of the ring.
+        // Read twice, because one read stops where the ring wraps.
         path.ingress().read(refusal);
     }
 }

@@ -3,7 +3,7 @@ package io.cairn.engine.pipeline;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import org.agrona.concurrent.Agent;
 
-/** Runs an agent that writes replies, and signals the stores that wait for them between its duty cycles. */
+/** Wraps an agent that writes replies, and wakes the waiting clients after each of its duty cycles. */
 final class SignallingAgent implements Agent {
     private final Agent delegate;
     private final ClientRegistry clients;

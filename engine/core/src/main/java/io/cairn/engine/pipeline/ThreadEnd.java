@@ -1,17 +1,11 @@
 package io.cairn.engine.pipeline;
 
-/**
- * Waits for a thread whose memory is taken away next: an interrupt of the caller must not cut that short.
- */
+/** Joins a thread uninterruptibly, so that the memory it uses can be freed safely afterwards. */
 public final class ThreadEnd {
     private ThreadEnd() {
     }
 
-    /**
-     * Comes back when the thread has ended; an interrupt meanwhile is kept for whoever it was meant for.
-     *
-     * @param thread told to end before.
-     */
+    /** Waits until the thread has ended. If the caller is interrupted during the wait, its interrupt status is restored afterwards. */
     public static void await(final Thread thread) {
         boolean interrupted = false;
         while (thread.isAlive()) {

@@ -30,8 +30,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the threads that {@link ThreadChoice} has resolved: which agents run on each, and how it waits for work. The agents are the same in all
- * modes.
+ * Builds, starts and stops the threads that {@link ThreadChoice} has selected: which agents run on each thread, and how it waits for work. Owner: the
+ * thread that starts and closes the engine.
  */
 final class Threading {
     private static final int INVOKED_TIMED_EVERY = 16;
@@ -51,11 +51,7 @@ final class Threading {
     private final List<AgentThread> threads = new ArrayList<>();
     private int startedCount;
 
-    /**
-     * @param settings  of the node.
-     * @param transport towards other members; null where there are none.
-     * @param reports   of the agents.
-     */
+    /** @param transport the connection to the other members; null on a single node. */
     Threading(final NodeSettings settings, final Transport transport, final AgentReports reports) {
         this.settings = settings;
         this.reports = reports;
@@ -70,12 +66,15 @@ final class Threading {
         syncerWakeup = new Wakeup(isSyncerThreaded() && parks(ConfigKeys.IDLE_SYNCER));
     }
 
-    /** @return the gauge by which callers decide whether to poll for a reply; null if they run the engine, and so must be ready to take over. */
+    /**
+     * Returns the gauge by which callers decide whether to poll for a reply. It is null if callers run the engine, because they must stay ready to
+     * take over.
+     */
     LoadGauge callerGauge() {
         return mode == ThreadingMode.CALLERS ? null : gauge;
     }
 
-    /** @return true where Sequencer and Applier share a thread. */
+    /** Returns true if the Sequencer and the Applier share a thread. */
     boolean isOneWriter() {
         return mode != ThreadingMode.DEDICATED;
     }
@@ -91,13 +90,9 @@ final class Threading {
     }
 
     /**
-     * @param path        of commands and replies.
-     * @param park        of the Sequencer's thread.
-     * @param sequencer   of the node.
-     * @param applier     of the node.
-     * @param syncer      of the node.
-     * @param snapshotter of the node.
-     * @param allocator   of its log.
+     * Assigns the agents to threads, without starting them. The threads are later started and stopped in the order of their creation.
+     *
+     * @param park supplies the park timeout of the Sequencer's thread.
      * @return the agent that application threads run; null if they run none.
      */
     FailStopAgent compose(
@@ -151,7 +146,7 @@ final class Threading {
         }
     }
 
-    /** @return true on one of these threads, which cannot wait for its own end. */
+    /** Returns true if the current thread is one of the agent threads. */
     boolean isCurrent() {
         for (int i = 0; i < threads.size(); i++) {
             if (threads.get(i).isCurrent()) {
@@ -161,7 +156,7 @@ final class Threading {
         return false;
     }
 
-    /** Allocates nothing: the threads must have ended before their memory is unmapped, even if the heap is full. */
+    /** Stops and joins the threads. It allocates nothing, because they must end before their memory is unmapped, even if the heap is full. */
     void stop() {
         for (int i = 0; i < startedCount; i++) {
             threads.get(i).stop();
@@ -190,8 +185,8 @@ final class Threading {
     }
 
     /**
-     * What the Syncer does unasked, sealing and forcing by the clock, is not urgent; each waking takes a core from those who are. Where no command
-     * waits for a force, neither does the Syncer linger for the next one.
+     * Creates the Syncer's idle strategy. Unless commands wait for fsyncs, its work is not urgent, so it parks at once instead of taking processor
+     * time from other threads.
      */
     private WakeupIdleStrategy syncerIdle(final SyncerAgent syncer) {
         final IdleKind configured = configuration.choice(ConfigKeys.IDLE_SYNCER, IdleKind.class);
