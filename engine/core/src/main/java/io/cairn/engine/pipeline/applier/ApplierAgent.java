@@ -43,24 +43,27 @@ import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Applies committed entries in order, straight from the mapped segment, answers the clients that wait for them, answers queries at the
- * index they asked for, and freezes the state between entries for snapshots and read views.
+ * Applies committed entries in order, directly from the mapped log segment, and replies to their clients. Between entries it answers queries, and
+ * freezes the state for snapshots and read views.
  *
- * <p>Owner of the state machine, the session table and the tables. An entry that cannot be applied (its payload does not match its CRC, the
- * machine throws) stops the node: nothing continues past it, since the state would differ from that of every other replica.
+ * <p>It owns the state machine, the session table and the tables. If the state machine throws, or an entry is corrupt and cannot be repaired, the
+ * node stops: skipping the entry would make this replica diverge.
  *
- * <p>A damaged page stops the Applier alone, until it is given an older state. It applies the log to that one without answering, and serves nothing
- * from it before it has caught up.
+ * <p>A damaged page stops only the Applier, until the Snapshotter supplies an older state. The Applier replays the log onto that state without
+ * replying, and serves no reads until it has caught up.
  */
 public final class ApplierAgent implements Agent {
     private static final int APPLY_LIMIT = 256;
-    /** Most ticks that are requested at once for a backlog of expiry: other commands wait for them. */
+    /** The most ticks requested at once to work off a backlog of expired keys. Commands queue behind those ticks. */
     private static final int TICK_BURST_MAX = 16;
-    /** So many entries wait together: for fewer it is not worth looking ahead. */
+    /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
     private static final Outlined<ApplierAgent> SERVE = (applier, unused) -> applier.serve();
     private static final Outlined<ApplierAgent> TIDY = (applier, unused) -> applier.flush() + applier.tidy();
-    /** Frees retired pages, and so their files, under a load that allocates none. Dropped pages may need reads, and wait for idle time. */
+    /**
+     * Frees retired pages, and thus their files, even if the load allocates no pages. Dropped pages are left for idle time, because freeing them may
+     * need disk reads.
+     */
     private static final Outlined<ApplierAgent> RECLAIM =
         (applier, unused) -> applier.tables.arena().hasDroppedPages() ? 0 : applier.tables.arena().tidy();
     private static final Outlined<ApplierAgent> APPLY = (applier, unused) -> applier.applyNext() ? 1 : 0;
@@ -74,7 +77,7 @@ public final class ApplierAgent implements Agent {
     private Tables tables;
     private PageMemory memory;
     private final LogCursor cursor;
-    /** There are others to repair from. */
+    /** True in a cluster, where damaged entries can be fetched from peers. */
     private final boolean isMember;
     private final PendingCommands pending;
     private final ReplyPublisher replies;
@@ -107,25 +110,22 @@ public final class ApplierAgent implements Agent {
     private long timestampMs;
     private int chain;
     private final SyncerRequests syncerRequests;
-    /** Null where the directory belonged to no cluster when the node started, and nothing that was applied says yet who the members are. */
+    /** The encoded cluster configuration as of the applied index. Null on a new member until its configuration is known. */
     private byte[] configuration;
     private long lastViewNs;
     private final MarkedDigests digests;
     private final long replayedIndex;
     private long nextTimerMs = PipelinePositions.NO_TIMER;
-    /** Entries are missing between the state and the log: only another state helps. */
+    /** True if entries are missing between the state and the log, so that nothing can be applied until a snapshot is installed. */
     private boolean isBlocked;
     private boolean isPositioned = true;
     private long appliedCount;
 
     /**
-     * @param settings      of the node.
-     * @param storage       of the node; its state is this agent's from now on.
-     * @param configuration who the members are as of that state; null where nobody can say yet.
-     * @param path          of queries to this agent, and of answers from it.
-     * @param requests      to this agent.
-     * @param syncer        looks at what cannot be read, and knows what a cluster was founded with.
-     * @param reports       take what is counted, and what a query fails with.
+     * Creates the Applier, which takes ownership of the storage's state.
+     *
+     * @param configuration the encoded cluster configuration as of that state; null if it is not known yet.
+     * @param syncer is woken to examine unreadable entries, and supplies the bootstrap configuration.
      */
     public ApplierAgent(
         final NodeSettings settings,
@@ -202,7 +202,7 @@ public final class ApplierAgent implements Agent {
         }
     }
 
-    /** The state may hold half an entry: nothing is applied to it, read from it or frozen any more. */
+    /** Waits for a replacement of the damaged state. That state may hold a partly applied entry, so it must not be updated, read or frozen. */
     private int awaitOtherState() {
         positions.applied.set(answered);
         failIfRequested(handover, "a page of the state is damaged");
@@ -222,7 +222,7 @@ public final class ApplierAgent implements Agent {
     private int serve() {
         int work = 0;
         final long committed = positions.committed.get();
-        // While a custom machine's node closes, nothing is applied after its last snapshot.
+        // When a node with a custom state machine closes, no entry may be applied after its last snapshot.
         final boolean mayApply = !isBlocked && (isCatchingUp() || !handover.isLastExpected());
         if (applied < committed && mayApply && throttle.tryBeginBatch(appliedBytes)) {
             work += applyUpTo(Math.min(committed, applied + APPLY_LIMIT));
@@ -239,7 +239,7 @@ public final class ApplierAgent implements Agent {
             return work + serveWhileCatchingUp();
         }
         if (queries.hasQueries()) {
-            // Not inside a query, whose failure is taken to have changed nothing.
+            // Flush buffered puts first: queries must not modify the state, because a failed query is assumed to have changed nothing.
             work += flush();
             work += queries.serve(applied, timestampMs);
         }
@@ -256,7 +256,7 @@ public final class ApplierAgent implements Agent {
         return work;
     }
 
-    /** Timed on its own, because the replay estimate must count it. */
+    /** Writes buffered puts to the tables. This is timed separately, because the estimate of the replay time must include it. */
     private int flush() {
         if (!views.hasBufferedPuts()) {
             return 0;
@@ -276,7 +276,7 @@ public final class ApplierAgent implements Agent {
         return work;
     }
 
-    /** Snapshots go on, to bound the dirty pages. */
+    /** Serves requests while a rebuilt state catches up. Full snapshots continue, in order to bound the dirty pages. */
     private int serveWhileCatchingUp() {
         failIfRequested(incrementHandover, "the state is being rebuilt");
         return swapIfOffered() > 0 ? 1 : captureIfRequested();
@@ -301,7 +301,7 @@ public final class ApplierAgent implements Agent {
         sessions = state.sessions();
         tables = state.tables();
         memory = tables.arena().memory();
-        // No snapshot is taken of a state that is rebuilt from nothing, so there is none to wait for.
+        // A state that is rebuilt from an empty one is not snapshotted, so throttling it until the next snapshot would be pointless.
         throttle.use(isRebuilding && state.manifest() == null ? null : storage.cache());
         views = state.views();
         application.use(machine, sessions, tables.arena());
@@ -310,19 +310,19 @@ public final class ApplierAgent implements Agent {
         publishRules();
         history.clear();
         if (tables.newest() != null) {
-            // Pages keep their epochs in a snapshot, so what changes from here on is known.
+            // Snapshots preserve page epochs, so an incremental snapshot can be based on this index.
             history.add(state.index(), tables.newest().epoch());
         }
     }
 
-    /** Lets other threads read the state, once it has everything that was ever answered. */
+    /** Lets other threads read the live state, once it includes every entry that was ever answered. */
     private void shareIfCurrent() {
         if (!isCatchingUp() && views.live() == null && machine instanceof KeyValueStateMachine keyValues) {
             views.share(applied, timestampMs, keyValues, admission.headroomPages());
         }
     }
 
-    /** Another state, restored from a snapshot of another member, takes the place of this one, unless this one has come further. */
+    /** Switches to a state restored from another member's snapshot, if one is waiting and is ahead of the current state. */
     private int swapIfOffered() {
         if (installs.state() != InstallHandover.SWAPPING) {
             return 0;
@@ -344,7 +344,7 @@ public final class ApplierAgent implements Agent {
         return 1;
     }
 
-    /** Reads no page. @return the state that was in use. */
+    /** Switches to another state and returns the previous one. It reads no page, so it cannot fail on a damaged one. */
     private NodeState replaceState(final NodeState next) {
         isRebuilding = answered > 0;
         final NodeState previous = storage.adopt(next);
@@ -382,7 +382,7 @@ public final class ApplierAgent implements Agent {
         while (applied < limit) {
             if (applied == lookedAt) {
                 final long left = limit - applied;
-                // One entry may be a batch of many keys, whose reads from the disk can overlap. A direct command has only one.
+                // Even one entry may be a batch of many keys, whose disk reads can overlap. A direct command has only one key.
                 final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && !pending.isDirect(limit);
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
@@ -406,7 +406,8 @@ public final class ApplierAgent implements Agent {
     }
 
     /**
-     * An entry that a member cannot read is repaired from the others, and applied then; nothing behind it is before. A node without others stops.
+     * Moves the cursor to the next entry and verifies it. If the entry is damaged, a member returns false and applies nothing until its peers have
+     * repaired it. A single node stops.
      */
     private boolean isReadable() {
         if (!cursor.next() && !isRepairedMeanwhile()) {
@@ -427,8 +428,8 @@ public final class ApplierAgent implements Agent {
     }
 
     /**
-     * The Syncer may end a repair between a look at the entry and the question whether it is damaged: (1) the cursor gives nothing, (2) the range is
-     * written and gone, (3) nothing is damaged. The entry is whole then, and the second look gives it.
+     * Rereads an entry whose repair may have raced with the first read: (1) the cursor finds no entry, (2) the Syncer completes the repair, (3) the
+     * check for damage finds none. The entry is then intact, and the second read returns it.
      */
     private boolean isRepairedMeanwhile() {
         if (cursor.isFaulty()) {
@@ -470,7 +471,7 @@ public final class ApplierAgent implements Agent {
             application.apply(
                 type, cursor.flags(), index, appliedTerm, timestampMs, cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength(), reply);
         } catch (final PageStateException | MachineVersions.TooOldException ex) {
-            // A full or damaged state, or one that is newer than the code, is not the machine's fault.
+            // Not the state machine's fault: the state is full, damaged, or newer than this code.
             throw ex;
         } catch (final RuntimeException | AssertionError | LinkageError | StackOverflowError ex) {
             throw new EngineException(
@@ -478,7 +479,7 @@ public final class ApplierAgent implements Agent {
                 "again: fix the machine (try it with 'cairn wal replay'), or restore a backup from before the entry", ex);
         }
         if (memory.isDamaged()) {
-            // The machine may have caught the exception.
+            // Check the flag, because the state machine may have caught the exception.
             throw new DamagedPageException("a page was found damaged while entry " + index + " was applied");
         }
         divergence.afterEntry(cursor, reply);
@@ -518,7 +519,7 @@ public final class ApplierAgent implements Agent {
         }
     }
 
-    /** The machine does not see it; the next snapshot says it. Rare, so a copy may be made. */
+    /** Keeps a configuration entry for the next snapshot. Such entries are rare, so allocating a copy is acceptable. */
     private void keepConfiguration() {
         configuration = new byte[cursor.payloadLength()];
         cursor.buffer().getBytes(cursor.payloadOffset(), configuration);
@@ -529,7 +530,7 @@ public final class ApplierAgent implements Agent {
         positions.machineVersion.set(sessions.machineVersion());
     }
 
-    /** Timers first: once the Sequencer sees its ticks applied, it must not see the backlog from before them. */
+    /** Publishes the timers and then the applied index, so that the Sequencer never sees its ticks applied together with a stale expiry backlog. */
     private void publishApplied() {
         publishTimers();
         positions.applied.set(answered);
@@ -543,7 +544,7 @@ public final class ApplierAgent implements Agent {
         positions.outcomes.signal();
     }
 
-    /** When time alone will change the state: the Sequencer then logs a tick unless something else is logged. */
+    /** Publishes when the next session or key expires. The Sequencer logs a tick at that time, unless it logs another entry. */
     private void publishTimers() {
         final boolean active = sessions.hasTimers() || machine.hasTimers();
         admission.timerPages(machine.timerPagesBound());
@@ -556,7 +557,7 @@ public final class ApplierAgent implements Agent {
         }
     }
 
-    /** Between two entries. A machine that cannot make a snapshot is no reason to stop applying. */
+    /** Freezes the state for a snapshot, between two entries. A failure of the state machine's snapshot fails only this request. */
     private void captureSnapshot(final SnapshotHandover to) {
         // The bootstrap configuration holds until an entry replaces it. It was stored before this member first voted, so it is visible here.
         configuration = configuration == null ? syncerRequests.founding() : configuration;
@@ -578,7 +579,7 @@ public final class ApplierAgent implements Agent {
         }
     }
 
-    /** As for a snapshot, where it is known what has changed behind the entry that was asked about. */
+    /** Freezes the state for an incremental snapshot, or fails the request if the changes since its base index are unknown. */
     private void captureIncrement() {
         final long since = incrementHandover.baseIndex();
         if (history.indexAt(since) < 0) {

@@ -4,12 +4,12 @@ import io.cairn.engine.pipeline.link.PipelineCounts;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Measures the time that applying takes, for the counters and the replay estimate. Reading the clock twice costs as much as a small command, so only
- * some small batches are timed, and the entries of the others count as those of the last such sample. An average over a longer time
- * would outlive a change of the workload, such as from a bulk load to single puts. Owner: the Applier.
+ * Measures the time spent applying entries, for the counters and the estimate of the replay time. Two clock reads cost as much as a small command, so
+ * small batches are sampled, and untimed entries are charged at the rate of the latest sample. A longer average would lag a change of workload, such
+ * as from a bulk load to single puts. Owner: the Applier.
  */
 final class ApplyTimer {
-    /** A longer sample may be a pause of the process. It stands for no other batch: the next one is timed too. */
+    /** A longer sample may include a process pause, so it is not extrapolated: the next batch is timed as well. */
     private static final long SAMPLE_MAX_NS = 10_000_000;
 
     private final NanoClock clock;
@@ -47,7 +47,7 @@ final class ApplyTimer {
         addToTotal(isTimed ? measuredNs : sampleNsPerEntry * entries);
     }
 
-    /** Counts work that was timed on its own. */
+    /** Adds the duration of work that was timed outside a batch. */
     void add(final long durationNs) {
         counts.applyTimes.record(durationNs, 1);
         addToTotal(durationNs);

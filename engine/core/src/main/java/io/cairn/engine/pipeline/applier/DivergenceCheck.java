@@ -14,8 +14,8 @@ import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
 
 /**
- * The Applier's part of the {@linkplain io.cairn.engine.divergence check for divergence}: hashes the effects of each entry, and stops the member if
- * the log says that a majority had others. It does nothing on a single node or for the key-value machine. Owner: the Applier.
+ * The Applier's part of the {@linkplain io.cairn.engine.divergence check for divergence}. It hashes the effects of each entry, and stops this member
+ * if the log shows that a majority computed a different hash. It does nothing on a single node or for the key-value machine. Owner: the Applier.
  */
 final class DivergenceCheck {
     private final boolean isCustomMember;
@@ -32,9 +32,9 @@ final class DivergenceCheck {
         marker = new DivergedMarker(settings.storageIo(), settings.dataDirectory());
     }
 
-    /** Entries are applied to this state from now on. */
+    /** Restarts the check on a new state. */
     void use(final NodeState state) {
-        // Under any name, the key-value machine buffers puts, and writes them to its tables at times that differ between members.
+        // Exclude the key-value machine even if it is registered as a custom one: it flushes buffered puts at different times on each member.
         isActive = isCustomMember && !(state.machine() instanceof KeyValueStateMachine);
         if (isActive) {
             state.tables().listen(effects);
@@ -43,8 +43,8 @@ final class DivergenceCheck {
     }
 
     /**
-     * Zeroes the last reply before its buffer is used again. A machine may leave gaps in a reply, such as padding, and these must not show what
-     * this member answered before.
+     * Zeroes the previous reply before its buffer is reused. A state machine may leave gaps such as padding in a reply, and stale bytes there would
+     * differ between members.
      */
     void erase(final Reply reply) {
         if (isActive && reply.length() > 0) {
@@ -52,7 +52,7 @@ final class DivergenceCheck {
         }
     }
 
-    /** Whether a reply fits, or how much of it, depends on {@code reply.ring.size}, which may differ between members. */
+    /** Returns true if the reply may have been cut short. That depends on {@code reply.ring.size}, which may differ between members. */
     private static boolean mayBeShortened(final Reply reply) {
         return reply.length() > reply.capacity() / 2 || reply.status() == ApplyStatus.RESULT_TOO_LONG || reply.status() == ApplyStatus.REPLY_TOO_LONG;
     }

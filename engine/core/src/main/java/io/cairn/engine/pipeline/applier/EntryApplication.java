@@ -19,10 +19,9 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
 /**
- * What a committed entry does to the state: to the machine, and to the sessions. The same for the Applier of a running node and for whoever reads a
- * log again.
+ * Applies one committed entry to the state machine and the session table. The Applier and offline log replay share this code.
  *
- * <p>Owner: the thread that applies. Whoever calls it has the sessions expire first.
+ * <p>Owner: the applying thread, which must expire sessions before each entry.
  */
 public final class EntryApplication {
     private final LogEntry entry = new LogEntry();
@@ -34,11 +33,7 @@ public final class EntryApplication {
     private long duplicateCount;
     private boolean tookEffect;
 
-    /**
-     * @param appliedMachine  that commands go to from now on.
-     * @param appliedSessions that they belong to.
-     * @param appliedArena    that holds the pages of both.
-     */
+    /** Sets the state to which later entries are applied. */
     public void use(final StateMachine appliedMachine, final SessionTable appliedSessions, final PageArena appliedArena) {
         arena = appliedArena;
         machine = appliedMachine;
@@ -47,15 +42,11 @@ public final class EntryApplication {
     }
 
     /**
-     * @param type        of the record.
-     * @param flags       of the record.
-     * @param index       of the entry.
-     * @param term        of the entry.
-     * @param timestampMs its log time.
-     * @param payload     of which {@code length} bytes at {@code offset} are the entry's, verified.
-     * @param offset      of the payload.
-     * @param length      of the payload.
-     * @param reply       wrapped; takes the answer.
+     * Applies an entry.
+     *
+     * @param timestampMs the entry's log time.
+     * @param payload holds the entry's payload, whose checksum the caller has verified.
+     * @param reply receives the result; it must already wrap a buffer.
      */
     public void apply(
         final int type,
@@ -165,7 +156,7 @@ public final class EntryApplication {
             final long sessionId = sessions.open(
                 sessions.newKey(index, entry.term()), timestampMs, sessionName, payload.getLong(offset), payload.getInt(offset + 8), reply);
             if (sessionId != SessionTable.UNKNOWN && sessionName.isEmpty()) {
-                // Stores of older releases take the reply's index for the id of their session.
+                // For compatibility: clients of older releases use the reply's index as their session id.
                 replyIndex = sessionId;
             }
         } else if (flags == EntryDescriptor.FLAG_KEEP_ALIVE) {
@@ -175,22 +166,22 @@ public final class EntryApplication {
         }
     }
 
-    /** @return entry that the answer to the last one is about: the one that took effect first, where it was a retry. */
+    /** Returns the index to report in the last entry's reply. For a retried command it is the index of the original entry. */
     public long replyIndex() {
         return replyIndex;
     }
 
-    /** @return false if the status of the last command, or its session, says that it changed nothing. */
+    /** Returns false if the last command changed nothing, because it failed or its session rejected it. */
     public boolean tookEffect() {
         return tookEffect;
     }
 
-    /** @return effects of the last entry that its command does not show. */
+    /** Returns the effects of the last entry that cannot be derived from its command. */
     public ChangeDetails details() {
         return entry.details();
     }
 
-    /** @return commands that came again and took no effect. */
+    /** Returns the number of retried commands that were deduplicated. */
     public long duplicateCount() {
         return duplicateCount;
     }

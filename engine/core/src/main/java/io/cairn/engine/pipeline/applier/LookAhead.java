@@ -9,8 +9,8 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
 /**
- * Tells the state machine which commands come next, a window at a time, so that it waits for memory once for all of them. Nothing of what it sees is
- * verified yet and nothing depends on it. Owner: the Applier.
+ * Shows the state machine a window of upcoming commands, so that it can prefetch their data and overlap the cache misses. The commands' checksums are
+ * not verified yet, so they serve only as hints. Owner: the Applier.
  */
 final class LookAhead {
     private static final int WINDOW = LookupBatch.CAPACITY;
@@ -22,11 +22,11 @@ final class LookAhead {
     }
 
     /**
-     * Looks at the entries behind the cursor.
+     * Prefetches for the entries after the cursor.
      *
-     * @param machine that will apply them: the one in use, since the pages of the one before it are given back.
-     * @param entries that will be applied now.
-     * @return number of them that need no other look.
+     * @param machine must be the current state machine, because the pages of a replaced one are freed.
+     * @param entries the number of entries about to be applied.
+     * @return the number of entries to apply before the next call; at least 1.
      */
     int look(final StateMachine machine, final long entries) {
         final int window = (int) Math.min(entries, WINDOW);

@@ -22,7 +22,7 @@ final class MarkedDigests {
         this.storage = storage;
     }
 
-    /** Notes where a machine keeps its state. @return the argument. */
+    /** Records whether the state machine keeps all its state in tables, and returns the argument. */
     MachineSnapshot observe(final MachineSnapshot snapshot) {
         hasSeenSnapshot = true;
         isInTables = snapshot.inTables();
@@ -33,10 +33,10 @@ final class MarkedDigests {
         return mailbox.takes();
     }
 
-    /** @param views frozen at the index. */
+    /** Queues the digest of the state, which must already be frozen at the index. */
     void take(final ReadViews views, final StateMachine machine, final long index) {
         try {
-            // Only while no other snapshot of the machine can be open: it need not support two at once.
+            // Probe only before the first snapshot, because a state machine need not support two open snapshots.
             if (!hasSeenSnapshot) {
                 observe(machine.snapshot()).close();
             }

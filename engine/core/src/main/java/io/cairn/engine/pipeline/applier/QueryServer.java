@@ -98,7 +98,7 @@ final class QueryServer implements ControlledMessageHandler {
             if (memory.isDamaged()) {
                 return Action.ABORT;
             }
-            // A query changes nothing, so nothing is half done: who asked for it hears of it, and everybody else is served.
+            // A query modifies nothing, so the state is intact. Report the failure to this client and keep serving the others.
             reply.only(ReplyStatus.MACHINE_FAILED);
             reports.statistics().onError(ex);
         }
@@ -110,12 +110,15 @@ final class QueryServer implements ControlledMessageHandler {
         return Action.CONTINUE;
     }
 
-    /** What a later ticket was confirmed for is more, so it does as well. */
+    /** Returns true if leadership is confirmed for this ticket or a later one, and the index of that confirmation is applied. */
     private boolean isConfirmed(final long ticket) {
         return positions.readConfirmed.get() >= ticket && positions.readIndex.get() <= applied;
     }
 
-    /** Before each query is answered. @param messageOffset as the ring passed it to its handler. */
+    /**
+     * Prefetches the leaves of the gets queued in the ring, so that their cache misses and disk reads overlap. Called before each query. It walks the
+     * ring's records from the current message without consuming them.
+     */
     private void prefetch(final int messageOffset) {
         if (--seenCount > 0) {
             return;

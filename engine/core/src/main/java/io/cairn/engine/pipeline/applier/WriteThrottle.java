@@ -11,30 +11,31 @@ import org.agrona.concurrent.NanoClock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Paces the Applier where changed pages come faster than snapshots store them, and keeps its batches short where it reads from the disk.
- * <p>
- * While less than a quarter of the cache is left for dirty pages, each batch is followed by a pause, such that the room left would last for half the
- * duration of a snapshot. The pace so falls gradually, and the pause ends when a snapshot makes room. Writers feel it as later replies. This also
- * bounds followers and replay, which admission cannot. The {@link WriteLimit} slows it in the same way, by bytes of log.
- * <p>
- * Owner: the Applier.
+ * Slows the Applier when pages are dirtied faster than snapshots write them, and shortens its batches when it reads from disk. Each stall is recorded
+ * as a JFR event.
+ *
+ * <p>While less than a quarter of the cache is left for dirty pages, a pause follows each batch, sized so that the remaining space would last for
+ * half the duration of a snapshot. The rate thus falls gradually, and recovers when a snapshot frees space. Writers see higher latency. Unlike
+ * admission control, this also limits followers and log replay. The {@link WriteLimit} slows the Applier in the same way, by bytes of log.
+ *
+ * <p>Owner: the Applier.
  */
 final class WriteThrottle {
     private static final long HORIZON_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(1);
-    /** A batch takes at most this part of the room. */
+    /** While throttled, one batch may use at most the remaining space divided by this number. */
     private static final int BATCHES_PER_ROOM = 64;
-    /** The Sequencer may share the thread, and has heartbeats to send. */
+    /** The most cache misses in one batch. The Sequencer may share this thread and must send heartbeats on time. */
     private static final int MISSES_PER_BATCH = 32;
     private static final long READ_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** Shorter pauses are added up, because a thread cannot sleep for them. */
+    /** Shorter pauses are accumulated, because a thread cannot sleep accurately for less than this. */
     private static final long DEBT_MAX_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final PipelinePositions positions;
     private final NanoClock clock;
     private final Span stall = new Span(Operation.WRITE_STALL);
-    /** Null where all pages are in memory. */
+    /** Null if all pages are in memory. */
     private PageCache cache;
     private long dirtyBytesBefore;
     private long dirtyBytesMax;
@@ -47,7 +48,7 @@ final class WriteThrottle {
     private long lastBatchNs;
     private long logBytesBefore;
     private long logBytesMax;
-    /** Bytes that were applied ahead of the write limit's rate. */
+    /** The bytes applied in excess of the write limit's rate. */
     private double debtBytes;
     private long paidAtNs;
     private long appliedAtNs;
@@ -66,8 +67,9 @@ final class WriteThrottle {
     }
 
     /**
-     * @param logBytes applied so far.
-     * @return false while the Applier has to pause.
+     * Starts a batch, or returns false if the Applier must pause.
+     *
+     * @param logBytes the bytes of log applied so far.
      */
     boolean tryBeginBatch(final long logBytes) {
         final WriteLimit limit = positions.writeLimit;
@@ -110,7 +112,7 @@ final class WriteThrottle {
             return true;
         }
         final long roomBytes = Math.max(cache.pageSize(), cache.dirtyRoomBytes());
-        // Where snapshots fail, waiting for one is of no use, and a leader refuses what would add to the state.
+        // If snapshots are failing, a leader does not wait for one. It refuses commands that would grow the state instead.
         isPacing = roomBytes < cache.capacityBytes() / 4 && (positions.snapshotsFailing.get() == 0 || positions.leading.get() == 0);
         if (isPacing && lastBatchBytes > 0) {
             final double horizonNs = Math.max(HORIZON_MIN_NS, positions.snapshotDurationNs.get() / 2);
@@ -130,12 +132,12 @@ final class WriteThrottle {
         return true;
     }
 
-    /** Whether pages were read from the disk during or since the last batch. */
+    /** Returns true if pages were read from disk during or since the last batch. */
     boolean isMissing() {
         return isMissing;
     }
 
-    /** Whether pages were read so recently that the leaves of buffered puts may still be on their way from the disk. */
+    /** Returns true if the last cache miss is so recent that the leaves of buffered puts may still be loading. */
     boolean hasMissedLately() {
         hasMissedLately = hasMissedLately && clock.nanoTime() - missedNs < READ_NS;
         return hasMissedLately;
@@ -145,7 +147,7 @@ final class WriteThrottle {
         return isPacing;
     }
 
-    /** After an entry. */
+    /** Returns true if the batch has reached its limit of log bytes, dirty pages or cache misses. Called after each entry. */
     boolean isBatchFull(final long logBytes) {
         return logBytes > logBytesMax || cache != null && (cache.dirtyBytes() > dirtyBytesMax || cache.missCount() > missesMax);
     }

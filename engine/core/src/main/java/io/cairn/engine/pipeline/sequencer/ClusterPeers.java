@@ -117,7 +117,8 @@ record ClusterPeers(
     }
 
     /**
-     * The first leader logs what the cluster was started with, so that it is the same everywhere from then on; and the only member where it is now.
+     * Returns the membership to log, or null. Besides membership changes, the first leader logs the bootstrap configuration so that all members agree
+     * on it. It is logged again if a sole member's address has changed or the feature level can be raised.
      */
     private Membership configurationDue() {
         final boolean isUnsaid = member.core.servesReads() && (member.configurations.index() == 0 || replicator.isConfigurationOutdated());

@@ -4,11 +4,11 @@ import io.cairn.telemetry.LatencyHistogram;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Measures the time from appending entries to committing them. A sample is the last entry of a batch, and stands for all entries since the sample
- * before. Many samples can be pending, so a stall counts for every entry that it delays. Owner: the Sequencer.
+ * Measures the time from appending entries to committing them. Each sample times the last entry of a batch, and is weighted by the number of entries
+ * since the previous sample. Many samples can be pending, so a stall counts for every entry that it delays. Owner: the Sequencer.
  */
 final class CommitTimer {
-    /** Entries per sample where a commit waits for no fsync, and two clock reads would cost as much as a put. */
+    /** Entries per sample if commits wait for no fsync. Two clock reads would then cost as much as a put. */
     static final int UNSYNCED_SAMPLE_ENTRIES = 64;
     static final int CAPACITY = 1024;
 
@@ -24,7 +24,7 @@ final class CommitTimer {
     private long pendingTerm;
     private long unsampledEntries;
 
-    /** @param sampleEntries a batch is sampled once so many entries were appended since the last sample. */
+    /** @param sampleEntries the least number of entries between two samples. */
     CommitTimer(final NanoClock clock, final LatencyHistogram histogram, final long sampleEntries) {
         this.clock = clock;
         this.histogram = histogram;
@@ -45,7 +45,7 @@ final class CommitTimer {
             weights[slot(tail)] = 0;
             tail++;
         }
-        // If the queue is full the newest sample takes these entries too, which overstates their time.
+        // If the queue is full, these entries join the newest sample, which overstates their latency.
         indices[slot(tail - 1)] = lastIndex;
         weights[slot(tail - 1)] += unsampledEntries;
         unsampledEntries = 0;
@@ -70,7 +70,7 @@ final class CommitTimer {
         return head != tail && indices[slot(head)] <= commitIndex;
     }
 
-    /** Another leader may have replaced the entries of an earlier term. */
+    /** Drops the pending samples if the term has changed, because another leader may have replaced their entries. */
     private void forgetUnless(final long term) {
         if (term != pendingTerm) {
             pendingTerm = term;

@@ -18,12 +18,12 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The Sequencer's part of the {@linkplain io.cairn.engine.divergence check for divergence}: every member reports disagreements, and the leader logs
- * the marks and the hashes of the majority. An idle cluster logs neither. Owner: the Sequencer.
+ * The Sequencer's part of the {@linkplain io.cairn.engine.divergence check for divergence}. Every member reports hash mismatches. The leader logs the
+ * marks that end each range of entries, and the majority's hash of each range. An idle cluster logs neither. Owner: the Sequencer.
  */
 final class DivergenceEntries {
     private static final long MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
-    /** Shorter than the interval of the marks, so that a member that is down causes no backlog. */
+    /** How long to wait for all members' hashes. It is shorter than the interval between marks, so that a member that is down causes no backlog. */
     private static final long REPORT_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(750);
 
     private final RaftCore core;
@@ -33,7 +33,7 @@ final class DivergenceEntries {
     private final LogTail tail;
     private final AgentReports reports;
     private final UnsafeBuffer payload = new UnsafeBuffer(new byte[RangeHash.LENGTH]);
-    /** The next three describe entries of this term; those of an earlier one may have been truncated. */
+    /** The term of the next three fields. They are reset in a new term, because older entries may have been truncated. */
     private long term;
     private long markIndex;
     private long markNs;
@@ -50,7 +50,7 @@ final class DivergenceEntries {
         configurations = member.configurations;
     }
 
-    /** @return the number of entries appended. */
+    /** Reports mismatches and appends the entries that are due. Returns the number of entries appended. */
     int onTime(final long nowNs) {
         final String finding = vote.pollFinding(nowNs);
         if (finding != null) {
@@ -84,7 +84,10 @@ final class DivergenceEntries {
         return appended;
     }
 
-    /** The majority's hash stops a member that differs. Unless that has reported its own hash by then, the others never learn why. */
+    /**
+     * Returns true while the leader should wait for more members' hashes. Logging the majority's hash stops a diverged member, and unless that member
+     * has reported its own hash first, the others never learn why it stopped.
+     */
     private boolean awaitsReports(final RangeHash majority, final long nowNs) {
         if (awaitedMarkIndex != majority.markIndex()) {
             awaitedMarkIndex = majority.markIndex();
@@ -94,7 +97,7 @@ final class DivergenceEntries {
     }
 
     private int appendMark(final long nowNs) {
-        // An effect before the last mark is covered by it, even if this member has not applied that mark yet.
+        // The last logged mark covers all earlier effects, even if this member has not applied that mark yet.
         if (own.unmarkedIndex() <= markIndex || nowNs - markNs < MARK_INTERVAL_NS || !core.acceptsCommands() ||
             tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MARK) == 0) {
             return 0;

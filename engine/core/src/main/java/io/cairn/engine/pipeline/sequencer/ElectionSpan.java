@@ -5,7 +5,7 @@ import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 
 /**
- * Emits a JFR event for each time that this member knows no leader. If it learns of a new leader without such a time, the event is an instant.
+ * Emits a JFR event for each period in which this member knows no leader. A direct change from one leader to another gives an event of zero length.
  * Owner: the Sequencer.
  */
 final class ElectionSpan {

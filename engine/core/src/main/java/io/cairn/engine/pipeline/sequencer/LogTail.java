@@ -15,7 +15,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** The end of the log as a leader writes it: gives entries their index, term and time, and publishes them once per cycle. Owner: the Sequencer. */
+/** Appends a leader's entries to the log: assigns their index, term and timestamp, and publishes them once per duty cycle. Owner: the Sequencer. */
 final class LogTail {
     private final RaftCore core;
     private final WriteAheadLog log;
@@ -56,17 +56,17 @@ final class LogTail {
         lastIndex = core.lastIndex();
     }
 
-    /** Includes entries that are not published yet. */
+    /** Returns the last appended index, including entries that are not published yet. */
     long lastIndex() {
         return lastIndex;
     }
 
-    /** Replication, truncation or an installed snapshot may have moved the end of the log. */
+    /** Rereads the last index after replication, truncation or an installed snapshot may have changed it. */
     void refresh() {
         lastIndex = core.lastIndex();
     }
 
-    /** @return log time of the next entries. */
+    /** Returns the log time that the next entries will get. */
     long timestampMs() {
         return timestampMs;
     }
@@ -79,7 +79,7 @@ final class LogTail {
         return lastEntryMs;
     }
 
-    /** An entry of a client. @return its index, or the log's negative status, which is to be passed to {@link #onRefused}. */
+    /** Appends a client's entry. Returns its index, or a negative log status that the caller must pass to {@link #onRefused}. */
     long append(final int type, final int flags, final int crc, final DirectBuffer payload, final int offset, final int length) {
         final long index = log.append(type, flags, lastIndex + 1, core.term(), timestampMs, crc, payload, offset, length);
         if (index > 0) {
@@ -95,7 +95,10 @@ final class LogTail {
         return index;
     }
 
-    /** Called periodically. A stalled entry is retried in every cycle, so without a retry its client or the leadership is gone. */
+    /**
+     * Ends the JFR stall event if no append was retried since the last call, which means that the client or the leadership is gone. Called
+     * periodically.
+     */
     void endAbandonedStall() {
         if (!hasStalledLately) {
             endStall();
@@ -109,7 +112,7 @@ final class LogTail {
         }
     }
 
-    /** Appends as many as the log takes now; the rest become backlog. They are published with the commands of this cycle. */
+    /** Appends up to {@code count} ticks, and returns how many the log accepted. They are published with this cycle's commands. */
     int appendTicks(final int count) {
         int appended = 0;
         while (appended < count && log.append(RecordDescriptor.TICK, 0, lastIndex + 1, core.term(), timestampMs, emptyCrc, empty, 0, 0) > 0) {
@@ -120,12 +123,15 @@ final class LogTail {
         return appended;
     }
 
-    /** A control entry without a payload. */
+    /** Appends a control entry without a payload. */
     int appendControl(final int type, final int flags) {
         return appendControl(type, flags, emptyCrc, empty, 0);
     }
 
-    /** Entries of the protocol: nobody waits for them, so they need no slot (and the first of a term must not wait for the replay). */
+    /**
+     * Appends and publishes one of the engine's own entries. Returns 1 on success, and otherwise 0. No client waits for such an entry, so it needs no
+     * pending slot; that lets a term's first entry be appended before replay has finished.
+     */
     int appendControl(final int type, final int flags, final int crc, final DirectBuffer payload, final int length) {
         final long index = lastIndex + 1;
         final long result = log.append(type, flags, index, core.term(), timestampMs, crc, payload, 0, length);
@@ -143,7 +149,7 @@ final class LogTail {
         return 1;
     }
 
-    /** @return true when this disk is full and another member is to lead. */
+    /** Handles a failed append. Returns true if the disk is full and this member gives up leadership. */
     boolean onRefused(final long result) {
         if (result == WriteAheadLog.NOT_READY) {
             counts.stalled.set(counts.stalled.getPlain() + 1);

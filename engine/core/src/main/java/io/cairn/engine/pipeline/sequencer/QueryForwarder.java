@@ -31,7 +31,7 @@ final class QueryForwarder {
         positions = path.positions();
     }
 
-    /** @return false if the Applier's ring is full. */
+    /** Forwards a query, or drops it if its client has disconnected. Returns false if the Applier's ring is full. */
     boolean forward(
         final int clientId, final long correlationId, final long ticket, final int flags,
         final DirectBuffer buffer, final int payloadOffset, final int payloadLength) {

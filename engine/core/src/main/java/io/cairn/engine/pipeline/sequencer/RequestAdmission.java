@@ -35,8 +35,8 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.ControlledMessageHandler;
 
 /**
- * Decides what becomes of each request: a command is validated and appended, a query is forwarded to the Applier. Methods return false for a request
- * that cannot be taken now and is to be offered again. Owner: the Sequencer.
+ * Admits or refuses each request. A command is validated and appended, and a query is forwarded to the Applier. The handlers return false if a
+ * request cannot be accepted yet and must be offered again. Owner: the Sequencer.
  */
 final class RequestAdmission implements ControlledMessageHandler, RequestSource.Sink {
     private final RaftCore core;
@@ -89,12 +89,12 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         appliedCache = positions.applied.get();
     }
 
-    /** A snapshot was installed. */
+    /** Switches to the state machine of an installed snapshot. */
     void machine(final StateMachine installed) {
         machine = installed;
     }
 
-    /** The state was rebuilt. */
+    /** Switches to the state machine of a rebuilt state. */
     void useCurrentMachine() {
         machine = storage.state().machine();
     }
@@ -113,12 +113,12 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         return isTaken ? Action.CONTINUE : Action.ABORT;
     }
 
-    /** Whether the caller of this duty cycle brought a command. */
+    /** Returns true if the caller that runs this duty cycle has a direct command. */
     boolean hasDirect() {
         return pending.direct() != null;
     }
 
-    /** @return the amount of work done. */
+    /** Processes the direct command. Returns 1 if it was appended or refused, and 0 if it cannot be accepted yet. */
     int takeDirect() {
         final DirectCommand direct = pending.direct();
         final long before = tail.lastIndex();
@@ -182,7 +182,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             growth = pages != 0 && admission.isFull(pages) ? machine.pagesGrowth(buffer, commandOffset, commandLength) : pages;
             tickCount = ticks.isTimerDue(tail.timestampMs()) ? machine.ticksBound(buffer, commandOffset, commandLength) : 0;
         } catch (final RuntimeException ex) {
-            // Nothing is logged yet: a command that the machine cannot even look at concerns who sent it.
+            // Nothing is logged yet, so an exception during validation fails only this command.
             statistics.onError(ex);
             return reject(clientId, correlationId, ReplyStatus.MACHINE_FAILED);
         }
@@ -226,15 +226,17 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         return isTaken;
     }
 
-    /** A new leader may raise the feature level once it has committed an entry: until then the request waits. */
+    /**
+     * Refuses a request that needs a higher feature level. A new leader may raise the level after its first commit, so until then the request waits.
+     */
     private boolean refuseUntilUpgraded(final int clientId, final long correlationId, final int status) {
         return core.acceptsCommands() ? core.servesReads() && reject(clientId, correlationId, status) :
             reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
     }
 
     /**
-     * There is no room for what a command may take. Where that is only since others are on their way, which may take theirs, it waits until they are
-     * applied, as for any other resource; a full state refuses it.
+     * Handles a command whose pages cannot be reserved. It waits if the pages are only reserved by unapplied commands or are being freed, and is
+     * refused if the state is full.
      */
     private boolean awaitRoomOrReject(final int clientId, final long correlationId, final int pages, final int growth) {
         if (admission.isFull(pages, growth) && !ticks.awaitRoom(tail.timestampMs(), admission.isFreeing())) {
@@ -265,7 +267,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.TOO_LARGE);
         }
         if (reservedPages > 0 && lacksRoomToGrow(type)) {
-            // A successor must be sent every entry.
+            // Publish first: this member may now transfer leadership, and its successor must receive every entry.
             tail.publish();
             return reject(clientId, correlationId, core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE);
         }
@@ -316,7 +318,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         return queries.forward(clientId, correlationId, ticket, flags, buffer, payloadOffset, payloadLength);
     }
 
-    /** @return true: the request is consumed. */
+    /** Refuses a request. Always returns true, which marks the request as consumed. */
     private boolean reject(final int clientId, final long correlationId, final int status) {
         refuse(clientId, correlationId, status);
         return true;
@@ -330,7 +332,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
 
     @Override
     public boolean acceptsCommands() {
-        // Whoever has no room says so itself: there is nobody to be sent to.
+        // A sole voter that is read-only for lack of space refuses commands itself, because there is no other leader to redirect them to.
         return core.acceptsCommands() || core.isReadOnly();
     }
 
@@ -354,18 +356,21 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         return configurations.current();
     }
 
-    /** A client that wants to delete needs a session, so a full volume still opens them. */
+    /**
+     * Returns true if a full volume, or a cache full of dirty pages, forbids growing the state. A full volume still allows opening a session, because
+     * a client needs one to delete data.
+     */
     private boolean lacksRoomToGrow(final int type) {
         return type == RecordDescriptor.COMMAND && positions.volumeFull.get() != 0 || positions.snapshotsFailing.get() != 0 && isCacheAllDirty();
     }
 
-    /** Changed pages leave the memory only through a snapshot. */
+    /** Returns true if the cache is full of dirty pages, which only a snapshot can make evictable. */
     private boolean isCacheAllDirty() {
         final PageCache cache = storage.cache();
         return cache != null && cache.dirtyBytes() >= cache.capacityBytes();
     }
 
-    /** The slot of an entry is written again only when the entry before it in that slot has been applied. */
+    /** Returns true if a pending slot is free. A slot is reused only after its previous entry has been applied. */
     private boolean hasPendingRoom() {
         if (tail.lastIndex() - appliedCache < pending.capacity()) {
             return true;

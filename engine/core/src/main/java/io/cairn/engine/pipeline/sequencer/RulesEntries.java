@@ -14,15 +14,15 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Logs the entries that raise the rules of the state: the version of the machine and, on a single node, the feature level. A single node puts them
- * into the no-op of its term; a leader logs a tick once every member implements a newer version. Owner: the Sequencer.
+ * Logs the entries that upgrade the rules for applying commands: the state machine version and, on a single node, the feature level. A single node
+ * puts them into its term's no-op. A cluster's leader logs a tick once every member implements a newer version. Owner: the Sequencer.
  *
- * <p>Crash argument: the rules change only when such an entry is applied, and are stored in the state, so a snapshot and any replay agree on the
- * rules of every entry. An entry that is truncated changed nothing, and the next leader logs its own. A repeated one changes nothing either. In a
- * cluster it follows the configuration of feature level 2, at which older programs stop.
+ * <p>Crash argument: the rules change only when such an entry is applied, and they are stored in the state, so snapshots and replays agree on the
+ * rules for every entry. A truncated entry has no effect, and the next leader logs its own. A duplicate has no effect either. In a cluster the entry
+ * follows the configuration that sets feature level 2, at which older releases stop.
  */
 final class RulesEntries {
-    /** Normally a commit or two. A full log must not hold commands for ever: they get its error instead. */
+    /** The longest that commands wait for a version upgrade, which normally takes a commit or two. If the log is full, they then get its error. */
     private static final long PENDING_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     private final RaftCore core;
@@ -48,7 +48,7 @@ final class RulesEntries {
         ownVersion = member.storage.state().machine().version();
     }
 
-    /** @return 1 if the term's no-op was appended, else 0. */
+    /** Appends the term's no-op. Returns 1 on success, and otherwise 0. */
     int appendNoOp() {
         final int level = configurations.current().featureLevel();
         final boolean isRaising = peers == null && level >= FeatureLevel.RULES &&
@@ -56,7 +56,7 @@ final class RulesEntries {
         return isRaising ? append(RecordDescriptor.NO_OP, level, ownVersion) : tail.appendControl(RecordDescriptor.NO_OP, 0);
     }
 
-    /** @return 1 if this leader has appended an entry that raises the version, else 0. */
+    /** Appends a version upgrade if this member leads and all members support it. Returns 1 if it was appended, and otherwise 0. */
     int appendDue(final long nowNs) {
         dueSinceNs = isDue ? dueSinceNs : nowNs;
         isDue = false;
@@ -79,7 +79,7 @@ final class RulesEntries {
         return 1;
     }
 
-    /** @return true while commands wait for a version that is about to be logged, so that a new cluster applies none under version 0. */
+    /** Returns true while commands must wait for a version upgrade to be logged, so that a new cluster applies none under version 0. */
     boolean isPending() {
         return isPending && core.acceptsCommands();
     }

@@ -38,15 +38,15 @@ import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The single writer: takes requests from the ingress ring, gives commands an index, a term and a time, appends them to the mapped segment,
- * feeds the protocol core and publishes what it decides to commit.
+ * The log's single writer. It takes requests from the ingress ring, assigns each command an index, a term and a timestamp, and appends it to the
+ * mapped segment. It also drives the Raft core and publishes the commit index.
  *
- * <p>It never blocks: blocking I/O is delegated to the Syncer, a request that cannot be taken now stays in the ring (which then
- * fills up and pushes back), a request that cannot be taken at all is refused at once.
+ * <p>It never blocks; the Syncer performs blocking I/O. A request that cannot be accepted yet stays in the ring, which creates back pressure. A
+ * request that cannot be accepted at all is refused at once.
  *
- * <p>Crash argument: a command is acknowledged only by the Applier, after {@code committed} covers it; {@code committed} moves only as far as
- * {@code LogEvents.onDurable} was told, and that is the fsynced position under {@code group}. A crash before that leaves a tail of the log that
- * was acknowledged to nobody, which recovery may keep or truncate.
+ * <p>Crash argument: the Applier acknowledges a command only after it is committed. The commit index depends on the position reported to
+ * {@code LogEvents.onDurable}, which under {@code group} durability is the fsynced position. An earlier crash leaves an unacknowledged log tail,
+ * which recovery may keep or truncate.
  */
 public final class SequencerAgent implements Agent {
     private static final int INGRESS_LIMIT = 256;
@@ -62,7 +62,7 @@ public final class SequencerAgent implements Agent {
     private final boolean isMember;
     private final Peers peers;
     private final HardStateWriter hardState;
-    /** Null where no client of another process is served. */
+    /** Null if the node serves no remote clients. */
     private final RequestSource remoteClients;
     private final MemberControl control;
     private final WriteAheadLog log;
@@ -96,15 +96,7 @@ public final class SequencerAgent implements Agent {
     private long seenActivity = -1;
     private long activeNs;
 
-    /**
-     * @param settings  of the node.
-     * @param member    started, and this agent's from now on.
-     * @param path      of requests to this agent, and of answers from it.
-     * @param syncer    does what must wait for the device.
-     * @param applier   exchanges the state, and is woken for what is committed.
-     * @param transfers where the other members' need of snapshots is said.
-     * @param reports   take what is counted, and what goes wrong.
-     */
+    /** Creates the Sequencer, which takes ownership of the started {@code member}. */
     public SequencerAgent(
         final NodeSettings settings,
         final MemberCore member,
@@ -155,7 +147,7 @@ public final class SequencerAgent implements Agent {
         election = new ElectionSpan(selfId);
         lastLookNs = nanoClock.nanoTime() - LOOK_NS;
         publishPeers();
-        // At once: a wall clock that is set before the first cycle would count as one that was set while the node was off.
+        // Start log time now. Otherwise a change of the wall clock before the first cycle would be mistaken for downtime.
         logClock.update(epochClock.time(), nanoClock.nanoTime() + counts.sleptNs.get(), false);
         committed = core.commitIndex();
     }
@@ -199,9 +191,9 @@ public final class SequencerAgent implements Agent {
     }
 
     /**
-     * The Applier, on this thread, has applied: what it answered to clients of other processes goes out before anything else is done.
+     * Sends the replies for remote clients without waiting for the next duty cycle. Called after the Applier has run on the same thread.
      *
-     * @return amount of work done.
+     * @return the amount of work done.
      */
     public int answer() {
         return remoteClients == null ? 0 : remoteClients.answer();
@@ -217,17 +209,23 @@ public final class SequencerAgent implements Agent {
         }
     }
 
-    /** Until a single node serves, every cycle counts. Afterwards one clock is enough to ask, but for one that stands still. */
+    /**
+     * Returns true if a single node's periodic work is due: in every cycle until it serves, and then whenever the wall clock ticks. The monotonic
+     * clock is checked occasionally, in case the wall clock is stuck.
+     */
     private boolean isNewMillisecond() {
         return epochClock.time() != lastLookMs || !serving || (++cycles & STANDING_MASK) == 0 && isTimeToLook();
     }
 
-    /** Elections and heartbeats go by monotonic time alone. */
+    /** Returns true if a member's periodic work is due. Elections and heartbeats depend only on monotonic time. */
     private boolean isTimeToLook() {
         return nanoClock.nanoTime() - lastLookNs >= LOOK_NS;
     }
 
-    /** The ring is empty before what was in it is published: whoever closes the engine waits for this and not for an empty ring. */
+    /**
+     * Publishes the consumed ingress position, after the resulting entries. Closing waits for this position, because the ring becomes empty before
+     * those entries are published.
+     */
     private void publishTaken() {
         final long position = ingress.consumerPosition();
         if (position != taken) {
@@ -236,7 +234,7 @@ public final class SequencerAgent implements Agent {
         }
     }
 
-    /** Everything that is driven by time or happens rarely: promises, the term's empty entry, ticks. */
+    /** Performs the periodic work: advances the clocks, persists the hard state, publishes the status, and appends no-ops and ticks. */
     private int look() {
         lastLookMs = epochClock.time();
         lastLookNs = nanoClock.nanoTime();
@@ -244,7 +242,7 @@ public final class SequencerAgent implements Agent {
         core.onTime(lastLookNs);
         int work = control.runSubmitted() + peers.onTime(lastLookNs) + hardState.doWork();
         peers.publish(lastLookNs);
-        // Not while the Syncer may be truncating the log.
+        // Do not roll the segment while the Syncer may be truncating the log.
         if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
             syncerRequests.wakeup().signal();
             work++;
@@ -279,7 +277,7 @@ public final class SequencerAgent implements Agent {
         positions.hasPeers.set(isMember && core.membership().members() != 1L << selfId ? 1 : 0);
     }
 
-    /** The first entry of a term, by which this node says what log time is. */
+    /** Appends the first entry of a term, which establishes log time. A member stores its clock offset first. */
     private int appendNoOp() {
         final boolean isReady = !isMember || clockKeeper.isKept(tail.timestampMs() - lastLookMs, lastLookNs);
         final int work = isReady ? rules.appendNoOp() : 0;
@@ -298,7 +296,7 @@ public final class SequencerAgent implements Agent {
         return count;
     }
 
-    /** A tick at which every member takes its digest. */
+    /** Appends a tick at which every member computes a digest of its state. */
     private int appendMark() {
         final int work = tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_DIGEST);
         if (work > 0) {
@@ -307,7 +305,7 @@ public final class SequencerAgent implements Agent {
         return work;
     }
 
-    /** Stand for election when nothing else decides: a sole voter is its own majority. */
+    /** Campaigns immediately. A single node uses this at startup, because its own vote is a majority. */
     public void stand() {
         core.onElectionTimeout();
     }
@@ -328,15 +326,15 @@ public final class SequencerAgent implements Agent {
         return Math.max(PARK_MIN_NS, Math.min(Math.min(PARK_MAX_NS, (nowNs - activeNs) / 2), core.deadlineNs() - nowNs + PARK_MIN_NS));
     }
 
-    /** @return what may be asked of this member besides commands. */
+    /** Returns the interface for administrative requests to this member. */
     public MemberControl control() {
         return control;
     }
 
     /**
-     * Tell the core what this disk holds, and publish what it commits.
+     * Reports the log's durable position to the Raft core, and publishes the resulting commit index.
      *
-     * @return amount of work done.
+     * @return the amount of work done.
      */
     public int advanceCommit() {
         final long durable = durability == Durability.GROUP ? log.durablePosition() : syncBarrier.heldPosition(syncerRequests);

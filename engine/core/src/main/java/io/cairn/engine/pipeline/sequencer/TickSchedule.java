@@ -5,17 +5,17 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.fsm.StateAdmission;
 
 /**
- * Decides when a leader logs ticks. Every entry expires a fixed number of keys, in every release, so expiry is made to keep up by logging more
- * entries:
+ * Decides when a leader logs ticks. Each entry expires a fixed number of keys, which is the same in every release, so expiry can keep up only through
+ * more entries:
  * <ul>
- * <li>While keys are due, a command that sets many timers is followed by enough ticks to expire as many. The number of stored keys with a time to
- * live therefore grows only while none is known to be due.</li>
- * <li>A backlog is worked off in bursts, each after the one before is applied, so a command waits for one burst at most.</li>
+ * <li>While keys are due to expire, a command that sets many timers is followed by enough ticks to expire as many keys. So the number of stored keys
+ * with a time to live grows only while none is known to be due.</li>
+ * <li>A backlog is cleared in bursts of ticks. Each burst starts after the previous one is applied, so a command waits for at most one.</li>
  * </ul>
  * All times are log time. Owner: the Sequencer.
  */
 final class TickSchedule {
-    /** Keys that expire at nearly the same time share a tick, or an idle node with many keys would write all the time. */
+    /** The least time between ticks for expiry. Keys that expire close together share a tick; otherwise an idle node would write constantly. */
     private static final long SPACING_MS = 50;
     private static final long ROOM_WAIT_MS = 1_000;
     private static final long NOT_WAITING = Long.MAX_VALUE;
@@ -37,7 +37,10 @@ final class TickSchedule {
         return positions.nextTimerMs.get() <= nowMs;
     }
 
-    /** Members that start learn log time from entries, so while there are timers a tick also comes at every interval. */
+    /**
+     * Returns true if a timer needs a tick. While any timer is set, a tick is also logged at every interval, because restarting members learn log
+     * time from entries.
+     */
     boolean isIdleTickDue(final long nowMs, final long lastEntryMs, final long lastIndex) {
         final long sinceMs = nowMs - lastEntryMs;
         final long spacingMs = roomDeadlineMs != NOT_WAITING && nowMs < roomDeadlineMs ? 1 : SPACING_MS;
@@ -47,7 +50,9 @@ final class TickSchedule {
         return timerMs != PipelinePositions.NO_TIMER && (sinceMs >= intervalMs || sinceMs >= spacingMs && timerMs <= nowMs && !isCovered);
     }
 
-    /** @return ticks to log now for the backlog. A burst of an earlier term may have been truncated, and is not waited for. */
+    /**
+     * Returns the number of ticks to log now for the expiry backlog. A burst from an earlier term is not awaited, because it may have been truncated.
+     */
     int burstDue(final long term) {
         return admission.ticksDue() == 0 || term == burstTerm && positions.applied.get() < burstIndex ? 0 : admission.ticksDue();
     }
@@ -57,7 +62,7 @@ final class TickSchedule {
         burstTerm = term;
     }
 
-    /** @return whether a command that finds the state full should wait, for a limited time, because expired keys or dropped pages are being freed. */
+    /** Returns true if a command that finds the state full should wait, for a limited time, because expired keys or dropped pages are being freed. */
     boolean awaitRoom(final long nowMs, final boolean isFreeing) {
         if (!isFreeing && !isTimerDue(nowMs)) {
             roomDeadlineMs = NOT_WAITING;
