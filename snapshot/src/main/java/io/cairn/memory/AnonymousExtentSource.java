@@ -13,13 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Extents in anonymous memory, mapped directly so that the kernel zeroes pages when they are touched and not before, and advised for huge
- * pages where asked (aligned to them, or the advice would be in vain). Where the POSIX layer could not be loaded, they come from the
- * C heap, without huge pages, and stay until this is unreachable.
+ * Allocates extents with anonymous mmap, so the kernel zeroes each page on first touch. If huge pages are requested, extents are aligned to the huge
+ * page size, because madvise has no effect otherwise. Without the POSIX layer, extents come from the C heap, use no huge pages, and stay allocated
+ * until this object is unreachable.
  *
- * <p>The memory goes back when this is closed, the addresses when nobody can reach them any more ({@link PosixMemory#vacate}).
+ * <p>Closing releases the physical memory. The address ranges stay mapped until this object is unreachable, so a late reader cannot crash the JVM
+ * ({@link PosixMemory#vacate}).
  *
- * <p>Owner: the Applier; {@link #close()} by whoever closes the engine, after it.
+ * <p>The Applier allocates. The thread that closes the engine calls {@link #close()} after the Applier has stopped.
  */
 public final class AnonymousExtentSource implements ExtentSource {
     private static final long HUGE_PAGE = SystemPages.CURRENT.hugeSizeBytes();
@@ -30,15 +31,13 @@ public final class AnonymousExtentSource implements ExtentSource {
     private final List<NativeBlock> blocks = new ArrayList<>();
     private boolean closed;
 
-    /**
-     * @param hugePages advise extents of at least one huge page for huge pages.
-     */
+    /** @param hugePages true to request huge pages for extents that are at least one huge page long. */
     public AnonymousExtentSource(final boolean hugePages) {
         this.hugePages = hugePages;
         NativeMemory.whenUnreachable(this, mappings);
     }
 
-    /** What is mapped. It outlives its source, so it must not know it. */
+    /** Cleanup action that holds the mapped ranges. It must not refer to the source, or the source would never become unreachable. */
     private static final class Mappings implements Runnable {
         private final LongArrayList ranges = new LongArrayList();
 
@@ -53,7 +52,7 @@ public final class AnonymousExtentSource implements ExtentSource {
             }
         }
 
-        /** Nobody can reach the source, nor anything that reads its memory. */
+        /** Unmaps the ranges once the source and all readers of its memory are unreachable. */
         @Override
         public void run() {
             for (int i = 0; i < ranges.size(); i += 2) {
@@ -72,7 +71,8 @@ public final class AnonymousExtentSource implements ExtentSource {
 
     private long allocateBlock(final int lengthBytes) {
         if (blocks.isEmpty() && NativeBlock.totalBytes() > UNCOLLECTED_BYTES_MAX) {
-            // Only a collection frees the extents of closed engines, and the heap may be too quiet for one. The JDK does the same for direct buffers.
+            // Only a garbage collection frees the extents of closed engines, and a quiet heap may never trigger one. The JDK does the same for direct
+            // buffers.
             System.gc();
         }
         final NativeBlock block;

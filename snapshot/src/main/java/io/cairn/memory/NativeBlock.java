@@ -6,15 +6,15 @@ import org.agrona.UnsafeApi;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Memory from the C heap. It needs no native library and does not count against {@code -XX:MaxDirectMemorySize}. It is freed by {@link #close()}, or
- * else after this object has become unreachable. Any thread.
+ * A block of C heap memory that needs no native library and does not count against {@code -XX:MaxDirectMemorySize}. It is freed by {@link #close()},
+ * or after this object becomes unreachable. Thread-safe.
  */
 public final class NativeBlock implements AutoCloseable {
     private static final AtomicLong TOTAL_BYTES = new AtomicLong();
 
     private final Allocation allocation;
 
-    /** Must not refer to the block. */
+    /** Cleanup action that frees the memory. It must not refer to the block, or the block would never become unreachable. */
     private record Allocation(AtomicLong address, long lengthBytes) implements Runnable {
         @Override
         public void run() {
@@ -27,8 +27,9 @@ public final class NativeBlock implements AutoCloseable {
     }
 
     /**
-     * @param lengthBytes to allocate, with any content.
-     * @throws OutOfMemoryError if the system refuses.
+     * Allocates uninitialized memory.
+     *
+     * @throws OutOfMemoryError if the operating system refuses the allocation.
      */
     public NativeBlock(final long lengthBytes) {
         allocation = new Allocation(new AtomicLong(UnsafeApi.allocateMemory(lengthBytes)), lengthBytes);
@@ -36,12 +37,12 @@ public final class NativeBlock implements AutoCloseable {
         NativeMemory.whenUnreachable(this, allocation);
     }
 
-    /** Of all blocks that are not freed yet. */
+    /** Returns the total size of all blocks that have not been freed. */
     static long totalBytes() {
         return TOTAL_BYTES.get();
     }
 
-    /** @return 0 if the block is empty or closed. */
+    /** Returns the start address, or 0 if the block is empty or closed. */
     public long address() {
         return allocation.address.get();
     }

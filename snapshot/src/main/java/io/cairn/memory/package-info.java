@@ -1,4 +1,2 @@
-/**
- * Where pages get their memory: the implementations of {@link io.cairn.fsm.page.ExtentSource}, for whoever holds a state.
- */
+/** Off-heap memory for the pages of the state, including an implementation of {@link io.cairn.fsm.page.ExtentSource}. */
 package io.cairn.memory;

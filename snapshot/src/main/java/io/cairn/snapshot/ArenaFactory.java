@@ -2,18 +2,15 @@ package io.cairn.snapshot;
 
 import io.cairn.fsm.page.PageArena;
 
-/**
- * Makes the arena that a snapshot is restored into. Called once for each snapshot that is tried: what a damaged one left behind is closed.
- */
+/** Creates the arena that a snapshot is restored into. A restore calls it once for each snapshot that it tries. */
 @FunctionalInterface
 public interface ArenaFactory {
     /**
-     * A blank arena.
+     * Creates an empty arena. The restore closes it if the snapshot turns out to be damaged.
      *
-     * @param pageSize  of the snapshot, in bytes.
-     * @param pageCount page ids of the snapshot are below this.
-     * @return an arena of that page size that may grow beyond that count; closed by the reader if the snapshot turns out damaged.
-     * @throws RuntimeException if the configuration does not allow it (another page size, too little memory): the restore ends with it.
+     * @param pageSize the snapshot's page size in bytes, which the arena must use.
+     * @param pageCount the exclusive upper bound of the snapshot's page ids; the arena may grow beyond it.
+     * @throws RuntimeException if the configuration rules out such an arena (another page size, too little memory); this aborts the restore.
      */
     PageArena newArena(int pageSize, int pageCount);
 }

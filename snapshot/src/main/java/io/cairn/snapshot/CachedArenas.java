@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The arenas that read their pages from the files of one store. Tells them of new and rewritten snapshots, and gives their caches time for background
- * work. Owner: the thread of the store.
+ * Tracks the arenas that read their pages from one store's files. Updates their page locations after a snapshot or compaction, and runs the
+ * background work of their caches. Runs on the store's thread.
  */
 final class CachedArenas {
     private final SnapshotContext context;
@@ -26,7 +26,7 @@ final class CachedArenas {
     private static final class Attached {
         private final CachedPages pages;
         private final RemovedFiles removed;
-        /** The snapshot that holds its clean live pages, and the names of that chain; null and empty if some are elsewhere. */
+        /** The snapshot that holds all clean live pages of the arena, and the names in its chain. Null and empty if some pages are in other files. */
         private SnapshotManifest top;
         private List<String> chain = List.of();
 
@@ -51,12 +51,15 @@ final class CachedArenas {
         }
     }
 
-    /** From its first snapshot on an arena may hold a file open, also if that snapshot fails. */
+    /** Registers the arena when a snapshot begins, because from then on it may hold a file open, even if the snapshot fails. */
     void onBegun(final PageArena written) {
         find(written);
     }
 
-    /** The root of the snapshot is still pinned. If its index cannot be read back, the pages stay dirty and the next snapshot is a full one. */
+    /**
+     * Marks the published pages clean; the snapshot's root must still be pinned. If the page index cannot be read back, the pages stay dirty and the
+     * next snapshot is a full one.
+     */
     void onPublished(final PageArena written, final SnapshotManifest manifest) {
         detachLookalikes(manifest);
         final Attached arena = find(written);
@@ -82,8 +85,9 @@ final class CachedArenas {
     }
 
     /**
-     * A rewrite is recognized by index and epoch. A state that was rebuilt from the log can reach both with other pages under the same ids, so an
-     * arena that open views keep alive must not follow such a snapshot. It keeps reading the files that it has open.
+     * Stops arenas from mistaking an unrelated snapshot for a compacted copy of their own. Copies are recognized by log index and epoch, but a state
+     * rebuilt from the log can reach the same index and epoch with different pages. An old arena that read views keep alive therefore continues to
+     * read the files it has open.
      */
     private void detachLookalikes(final SnapshotManifest manifest) {
         for (final Attached arena : arenas) {
@@ -103,12 +107,12 @@ final class CachedArenas {
         shelf.descend(null);
     }
 
-    /** @return what a read of the arena has found damaged since the last call, or null. */
+    /** Returns the damage that reads of the arena have found since the last call, or null. */
     static Findings takeDamage(final PageArena arena) {
         return arena.memory() instanceof CachedPages pages ? pages.locations().takeDamage() : null;
     }
 
-    /** Moves pages to the files that have replaced theirs, so that those can be freed. */
+    /** Redirects pages to the files that a compaction has written, so that the old files can be freed. */
     void followRewrites() {
         if (seenChanges != shelf.catalog.changes()) {
             seenChanges = shelf.catalog.changes();
@@ -116,7 +120,7 @@ final class CachedArenas {
         }
     }
 
-    /** See {@link RemovedFiles#doWork}. */
+    /** Frees the disk space of deleted files that the arenas still hold open; see {@link RemovedFiles#doWork}. */
     int releaseRemoved(final long nowNs) {
         int work = 0;
         for (int i = 0; i < arenas.size(); i++) {
@@ -125,7 +129,7 @@ final class CachedArenas {
         return work;
     }
 
-    /** Closes the removed files that no page needs, without waiting for the next check. */
+    /** Immediately closes the deleted files that no page needs, instead of waiting for the periodic check. */
     void closeRemoved() {
         arenas.forEach(arena -> arena.removed.closeUnneeded());
     }
@@ -134,7 +138,10 @@ final class CachedArenas {
         isWarming = value;
     }
 
-    /** @param isWriting whether a snapshot has work to do now. Warming would take most of the thread and the disk from it. */
+    /**
+     * @param isWriting true if a snapshot has work to do now. Cache warming then pauses, because it would take most of the thread's and the disk's
+     *     time.
+     */
     int doWork(final long nowNs, final boolean isWriting) {
         followRewrites();
         int work = releaseRemoved(nowNs);
@@ -153,7 +160,7 @@ final class CachedArenas {
         try {
             return arena.pages.warm();
         } catch (final DamagedPageException recorded) {
-            // Whoever owns the state finds it with SnapshotStore.setAsideDamaged, or at the first use of the page.
+            // The damage is recorded. The state's owner sees it in SnapshotStore.setAsideDamaged, or when it first uses the page.
             return 1;
         }
     }

@@ -8,11 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Puts the snapshots of a directory into a catalog: those whose manifest can be read, and whose base is there. Changes nothing on the disk.
- *
- * <p>Owner: one thread.
- */
+/** Fills a catalog with the snapshots of a directory whose manifest is readable and whose base exists. Never writes to disk. Not thread-safe. */
 final class CatalogReader {
     private static final int ATTEMPTS = 10;
 
@@ -40,7 +36,10 @@ final class CatalogReader {
         }
     }
 
-    /** Reads a directory that a running node may change. A snapshot that vanishes meanwhile can break chains, so it is then read again. */
+    /**
+     * Reads all manifests of a directory that a running node may be changing. Retries if a snapshot is deleted during the scan, because that can make
+     * chains look broken.
+     */
     void readAll() {
         for (int attempt = 1; ; attempt++) {
             final List<String> names = new SnapshotVerifier(io).names(dir);
@@ -55,7 +54,7 @@ final class CatalogReader {
         }
     }
 
-    /** Tells a catalog which of its snapshots without a chain were received as parts. */
+    /** Flags the snapshots with an incomplete chain whose marker file shows that they were received only as the base of a newer snapshot. */
     static void markParts(final StorageIo io, final Path dir, final SnapshotCatalog catalog) {
         for (final SnapshotManifest manifest : catalog.broken()) {
             if (io.exists(dir.resolve(manifest.name()).resolve(SnapshotLayout.PART_NAME))) {
@@ -64,7 +63,7 @@ final class CatalogReader {
         }
     }
 
-    /** All are read: takes those out again that are built on something else than what is there. */
+    /** Removes the snapshots whose base is missing or different from the one they name. Call it after all manifests have been read. */
     void removeBroken() {
         markParts(io, dir, catalog);
         for (final SnapshotManifest broken : catalog.broken()) {
@@ -75,12 +74,12 @@ final class CatalogReader {
         unusable.forEach(catalog::remove);
     }
 
-    /** Why some are not in the catalog. */
+    /** Returns the reasons why snapshots were left out of the catalog. */
     List<SnapshotFinding> findings() {
         return findings;
     }
 
-    /** Names of those that are not in the catalog. */
+    /** Returns the names of the snapshots that were left out of the catalog. */
     List<String> unusable() {
         return unusable;
     }

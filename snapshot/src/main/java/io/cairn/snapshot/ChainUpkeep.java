@@ -9,16 +9,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Measures the newest chain for {@link CleaningPace}, and knows how far a compaction has come. Chains are given with their top first.
- *
- * <p>Owner: the Snapshotter.
+ * Measures the newest snapshot chain for {@link CleaningPace}, and tracks the progress of a compaction. Chain arguments list the newest snapshot
+ * first. Runs on the Snapshotter.
  */
 final class ChainUpkeep {
-    /** A step of cleaning is this many times the size of a small state. */
+    /** The size of one cleaning step, as a multiple of {@code smallStateBytes}. */
     private static final int STEP_FACTOR = 4;
 
     final ChainUsage usage;
-    /** No file older than this index is to be kept; 0 unless a compaction is under way. */
+    /** The running compaction replaces every file older than this log index. 0 if no compaction is running. */
     long compactionIndex;
     long copyBytesMax = Long.MAX_VALUE;
     boolean isClosing;
@@ -32,14 +31,14 @@ final class ChainUpkeep {
         usage = new ChainUsage(context.storageIo(), context.dir());
     }
 
-    /** The size that so many pages will probably have, going by a snapshot of the same state. */
+    /** Estimates the stored size of a number of pages from the average page size in an earlier snapshot of the same state. */
     static long estimatedBytes(final SnapshotManifest like, final int pages) {
         return (long)((double)like.liveStoredBytes() / Math.max(1, like.pages().livePages()) * pages);
     }
 
     /**
-     * Whether a snapshot writes all pages from memory instead of an increment. That is so if it costs little more, and in a format without
-     * cleaning also when the chain is too long or too wasteful.
+     * Returns true if a full snapshot should be written instead of an incremental one. This is the case if it costs little more or, in formats that
+     * cannot clean old files, if the chain is too long or holds too many dead pages.
      */
     boolean prefersFull(
         final List<SnapshotManifest> chain, final long index, final int formatVersion, final int changedPages, final int livePages,
@@ -61,15 +60,15 @@ final class ChainUpkeep {
             isAffordable && (isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes()));
     }
 
-    /** What a snapshot copies besides its changed pages. */
+    /** Chooses how much a snapshot copies from older files in addition to its changed pages. */
     CleaningPace.Choice choose(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
         return measure(chain, index, neededBytes, changedPages).choose();
     }
 
     /**
-     * What the next step of a compaction copies. A format without cleaning takes everything at once.
+     * Chooses how much the next compaction step copies. Formats that cannot clean old files copy everything in one step.
      *
-     * @throws StorageException if there is no room to finish the compaction.
+     * @throws StorageException if the volume has too little free space to finish the compaction.
      */
     CleaningPace.Choice chooseStep(final List<SnapshotManifest> chain, final long[] neededBytes) {
         final SnapshotManifest top = chain.get(0);
@@ -82,7 +81,7 @@ final class ChainUpkeep {
             throw new StorageException(StorageException.Kind.NO_SPACE, context.dir(),
                 "cleaning needs " + roomBytes + " free bytes beside the reserve of the volume: delete data or make room");
         }
-        // One full snapshot is simpler than two steps, where it is small.
+        // A small state is rewritten as one full snapshot instead of in several steps.
         return !hasRecords || allBytes <= Math.min(stepBytes(), pace.copyBytesMax) ? new CleaningPace.Choice(allBytes, 0) : pace.choose();
     }
 
@@ -103,7 +102,7 @@ final class ChainUpkeep {
         return pace;
     }
 
-    /** The room on the volume after the changed pages and the machine's files. */
+    /** Returns the free space that remains on the volume after writing the changed pages and the state machine's files. */
     private long freeBytes(final SnapshotManifest base, final int changedPages) {
         return Math.max(0, context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - base.machineBytes() -
             (long)changedPages * base.pages().pageSize() - SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages()));
@@ -117,7 +116,7 @@ final class ChainUpkeep {
         return Cleaning.oldestFirst(chain.stream().mapToLong(SnapshotManifest::contentBytes).toArray());
     }
 
-    /** Log before an index that is kept only for the fallback. */
+    /** Returns the bytes of log before {@code index} that are retained only for the fallback snapshot. */
     long logBytes(final long index) {
         if (!context.fallback()) {
             return 0;
@@ -127,8 +126,8 @@ final class ChainUpkeep {
     }
 
     /**
-     * How many of the oldest elements the compaction has yet to clean. Its first cycle ends with a chain of which no file is older than its index.
-     * The second one leaves that chain to the fallback.
+     * Returns how many of the chain's oldest snapshots the compaction still has to clean. The first pass yields a chain with no file older than the
+     * compaction index. The second pass copies that chain, so that it can become the fallback.
      */
     int compactedCount(final List<SnapshotManifest> chain) {
         if (!isCompact(chain)) {
@@ -148,7 +147,7 @@ final class ChainUpkeep {
         return chain != null && chain.get(chain.size() - 1).index() >= compactionIndex;
     }
 
-    /** About what the compaction has yet to write. */
+    /** Estimates the bytes that the compaction still has to write. */
     long compactionBytesLeft(final List<SnapshotManifest> chain) {
         final long liveBytes = chain.get(0).liveStoredBytes();
         final long cleanBytes = chain.subList(0, chain.size() - compactedCount(chain)).stream().mapToLong(SnapshotManifest::contentBytes).sum();
@@ -157,9 +156,9 @@ final class ChainUpkeep {
     }
 
     /**
-     * The free bytes that cleaning a chain from end to end needs.
+     * Returns the free space needed to clean a whole chain.
      *
-     * @throws RuntimeException if an index cannot be read.
+     * @throws RuntimeException if a page index cannot be read.
      */
     long roomBytes(final List<SnapshotManifest> chain) {
         Cleaning.follow(usage, chain);
@@ -167,8 +166,9 @@ final class ChainUpkeep {
     }
 
     /**
-     * The free bytes that a compaction beside a fallback needs until it has freed more than it took. An element that is clean becomes the fallback,
-     * which frees only what is older than its own chain. This depends on the files alone, so it counts what an interrupted compaction has done.
+     * Returns the peak free space that a compaction needs while it keeps a fallback, up to the point where it has freed more than it wrote. Each
+     * cleaned snapshot becomes the fallback, which frees only the files older than its own chain. The result depends on the files alone, so it
+     * includes the progress of an interrupted compaction.
      */
     long roomBesideFallbackBytes(final List<SnapshotManifest> chain, final boolean countsLog) {
         Cleaning.follow(usage, chain);

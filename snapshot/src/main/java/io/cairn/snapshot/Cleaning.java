@@ -19,15 +19,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The unchanged pages that one snapshot copies from the files of its chain: chooses them, reads them, and says which elements the snapshot still
- * needs. The old files are only read, so a crash needs no argument beyond that of the {@link Publication}.
- *
- * <p>Owner: the Snapshotter.
+ * Copies unchanged live pages from the older files of a chain into a new snapshot, so that those files can be deleted. Chooses and reads the pages,
+ * and determines which older snapshots the new one still needs. The old files are only read, so crash safety follows from {@link Publication}. Runs
+ * on the Snapshotter.
  */
 final class Cleaning implements PageProvider, AutoCloseable {
     private final SnapshotContext context;
     private final ChainUsage usage;
-    /** The top first, as is every array here. */
+    /** The base chain, newest snapshot first. The arrays of this class use the same order. */
     private final List<SnapshotManifest> chain;
     private final PageBitmap live;
     private final PageBitmap stored;
@@ -39,9 +38,9 @@ final class Cleaning implements PageProvider, AutoCloseable {
     private ChainPages pages;
 
     /**
-     * @param live   the pages of the new snapshot.
-     * @param stored those that have changed; {@link #open} adds the copied ones.
-     * @throws DamagedChainException if an index of the chain is damaged.
+     * @param live all pages of the new snapshot.
+     * @param stored the changed pages; {@link #open} adds the copied ones.
+     * @throws DamagedChainException if a page index of the chain is damaged.
      */
     Cleaning(
         final SnapshotContext context, final ChainUsage usage, final List<SnapshotManifest> chain, final PageBitmap live, final PageBitmap stored) {
@@ -63,7 +62,11 @@ final class Cleaning implements PageProvider, AutoCloseable {
         }
     }
 
-    /** @throws DamagedChainException if an index of the chain is damaged. */
+    /**
+     * Updates {@code usage} to describe the given chain.
+     *
+     * @throws DamagedChainException if a page index of the chain is damaged.
+     */
     static void follow(final ChainUsage usage, final List<SnapshotManifest> chain) {
         final Findings damage = usage.follow(chain.stream().map(SnapshotManifest::layout).toList());
         if (damage != null) {
@@ -71,17 +74,17 @@ final class Cleaning implements PageProvider, AutoCloseable {
         }
     }
 
-    /** The same values, the oldest element first. */
+    /** Returns a reversed copy of the values, so that the oldest snapshot comes first. */
     static long[] oldestFirst(final long[] values) {
         return IntStream.range(0, values.length).mapToLong(i -> values[values.length - 1 - i]).toArray();
     }
 
-    /** The bytes of each element that the new snapshot needs, the oldest first. */
+    /** Returns, oldest first, how many bytes the new snapshot needs from each snapshot of the chain. */
     long[] neededBytes() {
         return oldestFirst(keptBytes);
     }
 
-    /** Chooses the pages and opens their files. */
+    /** Chooses the pages to copy and opens the files that hold them. */
     void open(final CleaningPace.Choice choice, final PageEncoder encoder) {
         final long[] quota = new long[chain.size()];
         long left = choice.oldestBytes();
@@ -111,7 +114,7 @@ final class Cleaning implements PageProvider, AutoCloseable {
         }
     }
 
-    /** Names the chain that is left: from the newest to the oldest element that has a page of the new snapshot. None makes it a full one. */
+    /** Records in the manifest the newest and oldest snapshot that still hold one of its pages. If there are none, the new snapshot is a full one. */
     void describe(final SnapshotManifest.Builder manifest) {
         final int[] needed = IntStream.range(0, keptBytes.length).filter(depth -> keptBytes[depth] > 0).toArray();
         manifest.base = needed.length == 0 ? null : ManifestText.reference(chain.get(needed[0]));

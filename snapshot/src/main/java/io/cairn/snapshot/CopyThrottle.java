@@ -6,7 +6,7 @@ import io.cairn.wal.io.IoBudget;
 import java.nio.file.Path;
 import java.util.function.LongPredicate;
 
-/** Limits the rate of a copy by parking its thread, and ends the copy when that thread is interrupted. One thread. */
+/** Limits the rate of a copy by parking its thread, and aborts the copy if that thread is interrupted. Not thread-safe. */
 public final class CopyThrottle implements ReadPace {
     private final Pacer pacer;
     private final boolean isLimited;
@@ -19,9 +19,9 @@ public final class CopyThrottle implements ReadPace {
     /**
      * Creates a throttle.
      *
-     * @param bytesPerSecond 0 for no limit.
-     * @param budget         of a log in this process, which a limited copy also yields to; null for none.
-     * @param target         of the copy, for messages.
+     * @param bytesPerSecond the rate limit, or 0 for none.
+     * @param budget the I/O budget of a log in this process, or null. It applies only if there is a rate limit.
+     * @param target the destination of the copy, used in error messages.
      */
     public CopyThrottle(final long bytesPerSecond, final IoBudget budget, final Path target) {
         isLimited = bytesPerSecond > 0;
@@ -29,11 +29,7 @@ public final class CopyThrottle implements ReadPace {
         this.target = target;
     }
 
-    /**
-     * Tells whether the copy should spare the disk.
-     *
-     * @return true if there is a rate limit.
-     */
+    /** Returns true if the copy has a rate limit and should therefore keep its disk load low. */
     public boolean isLimited() {
         return isLimited;
     }

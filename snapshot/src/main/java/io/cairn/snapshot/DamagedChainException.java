@@ -2,7 +2,7 @@ package io.cairn.snapshot;
 
 import java.util.List;
 
-/** Work on the files of a chain has met damage. */
+/** Thrown when cleaning or compaction finds a damaged file in a snapshot chain. */
 final class DamagedChainException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -13,7 +13,7 @@ final class DamagedChainException extends RuntimeException {
         this.findings = findings;
     }
 
-    /** Of the damaged snapshots. */
+    /** Returns the names of the damaged snapshots. */
     List<String> names() {
         return findings.stream().map(SnapshotFinding::snapshot).distinct().toList();
     }

@@ -6,10 +6,10 @@ import io.cairn.fsm.page.Tables;
 /**
  * A state restored from a snapshot.
  *
- * @param manifest  of the snapshot.
- * @param tables    restored, with page ids and epochs kept; the caller owns them and their arena.
- * @param source    files of a machine that has some, verified; to be read before the next snapshot is published.
- * @param bytesRead from files.
+ * @param manifest the snapshot's manifest.
+ * @param tables the restored tables, with their original page ids and epochs. The caller owns them and their arena.
+ * @param source the state machine's own files, already verified. Read them before the next snapshot is published.
+ * @param bytesRead how many bytes the restore read from disk.
  */
 public record LoadedSnapshot(SnapshotManifest manifest, Tables tables, SnapshotSource source, long bytesRead) {
 }

@@ -17,10 +17,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a machine hands its own files to: streams are written at once, adopted files later, slice by slice. Refuses names and paths that a snapshot
- * cannot hold.
- *
- * <p>Owner: the Snapshotter.
+ * Receives a state machine's own files for a snapshot. Streamed data is written immediately; adopted files are copied or linked later, a slice at a
+ * time. Rejects invalid names and paths. Runs on the Snapshotter.
  */
 final class MachineSink implements SnapshotSink, AutoCloseable {
     private static final String SCRATCH = "scratch";
@@ -76,7 +74,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
         adoptions.add(new Adoption(path, name, linkAdopted));
     }
 
-    /** Copies a file of another snapshot. */
+    /** Queues a file of another snapshot for copying. */
     void copy(final Path path, final String name) {
         adoptions.add(new Adoption(path, name, false));
     }
@@ -94,7 +92,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
         return writer.bytesWritten();
     }
 
-    /** Checks that the copies are what the originals' manifest says. */
+    /** Checks that the copied files have the lengths and checksums listed in the source manifest. */
     void requireSame(final List<StoredFile> originals) {
         for (int i = 0; i < originals.size(); i++) {
             final StoredFile original = originals.get(i);
@@ -104,7 +102,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
         }
     }
 
-    /** The next slice of an adopted file; returns bytes taken, −1 when there is nothing left. */
+    /** Processes the next slice of an adopted file. Returns the bytes processed (at least 1), or -1 if no file is left. */
     int adoptSlice() {
         if (!writer.isTaking()) {
             endFile();
@@ -126,7 +124,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
         return Math.max(1, length);
     }
 
-    /** Ends the last file and the index, removes the scratch directory and adds all to the list. */
+    /** Finishes the last file and the checksum index, deletes the scratch directory, and appends all files to {@code all}. */
     void finish(final List<SnapshotFile> all) {
         endFile();
         if (scratchMade) {

@@ -16,10 +16,11 @@ import java.util.zip.CRC32C;
 import static io.cairn.snapshot.format.Checksums.hex;
 
 /**
- * The manifest as text: one {@code key=value} a line in a fixed order, ASCII, the last line {@code checksum=} over all bytes before it.
+ * Encodes a manifest as ASCII text with one {@code key=value} per line in a fixed order. The last line, {@code checksum=}, covers all bytes before
+ * it.
  *
- * <p>Reading is strict: what was read is rendered again and must give the same bytes, so there is exactly one text for a manifest and no byte in it
- * that could differ without notice (a hexadecimal digit in the other case, a leading zero, a space).
+ * <p>Parsing is strict: the parsed manifest is rendered again and must match the input. Each manifest therefore has exactly one encoding, and even a
+ * change of letter case, a leading zero or a space is detected.
  */
 final class ManifestText {
     static final int LENGTH_MAX = 64 << 20;
@@ -34,7 +35,7 @@ final class ManifestText {
         this.text = text;
     }
 
-    /** The bytes of a manifest, checksum line included. */
+    /** Encodes a manifest, including its checksum line. */
     static byte[] render(final SnapshotManifest manifest) {
         final StringBuilder out = new StringBuilder(1024);
         out.append(TITLE);
@@ -82,7 +83,7 @@ final class ManifestText {
         return out.toString().getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** As {@link #render}, for a file that must be readable again. */
+    /** Like {@link #render}, but rejects a manifest that would be too long to read back. */
     static byte[] renderBounded(final SnapshotManifest manifest) {
         final byte[] text = render(manifest);
         if (text.length > LENGTH_MAX) {
@@ -92,21 +93,21 @@ final class ManifestText {
         return text;
     }
 
-    /** The checksum in a manifest's last line. */
+    /** Returns the checksum that appears in the manifest's last line. */
     static int checksum(final SnapshotManifest manifest) {
         final byte[] bytes = render(manifest);
         return (int)Long.parseLong(new String(bytes, bytes.length - 9, 8, StandardCharsets.US_ASCII), 16);
     }
 
-    /** How another manifest refers to this one. */
+    /** Returns the name, epoch and checksum by which an incremental snapshot identifies this one as its base. */
     static SnapshotBase reference(final SnapshotManifest manifest) {
         return new SnapshotBase(manifest.name(), manifest.pages().epoch(), checksum(manifest));
     }
 
     /**
-     * Reads a manifest.
+     * Parses a manifest.
      *
-     * @throws ManifestException if any byte is not what {@link #render} would have written; the message has the offset where that is known.
+     * @throws ManifestException if any byte differs from what {@link #render} would write. The exception carries the offset if it is known.
      */
     static SnapshotManifest parse(final byte[] bytes) throws ManifestException {
         final String text = new String(bytes, StandardCharsets.ISO_8859_1);
@@ -271,7 +272,7 @@ final class ManifestText {
         out.append(key).append('=').append(value).append('\n');
     }
 
-    /** A manifest that is not what was written. */
+    /** Thrown if a manifest is damaged or has an unsupported format. */
     static final class ManifestException extends Exception {
         private static final long serialVersionUID = 1L;
         private final int offset;
@@ -287,12 +288,12 @@ final class ManifestText {
             this.ofAnotherFormat = ofAnotherFormat;
         }
 
-        /** Whole, but written by a build that does it differently. */
+        /** Returns true if the manifest is intact but has a format version that this build does not support. */
         boolean isOfAnotherFormat() {
             return ofAnotherFormat;
         }
 
-        /** Where it was noticed; the damage is there or before. */
+        /** Returns the offset at which parsing failed. The damage is at or before it. */
         int offset() {
             return offset;
         }

@@ -7,13 +7,13 @@ import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.FramePool;
 
 /**
- * One bound on the memory of any number of arenas whose pages live in snapshot files.
- * <p>
- * A {@link SnapshotStore} recognizes an arena of a cache: restoring reads only the index, and the pages of a published snapshot can be evicted. Dirty
- * pages, which no snapshot holds yet, cannot. The cache exceeds its bound rather than refuse or block, so whoever writes must take snapshots when
- * {@link #needsSnapshot()} and slow down when {@link #isDirtyFull()}. {@link SnapshotStore#doWork} warms the cache and returns unused memory.
- * <p>
- * Any thread. The memory goes back to the system when the last arena is closed.
+ * A page cache with one memory limit, shared by any number of arenas whose pages are stored in snapshot files.
+ *
+ * <p>For such an arena a {@link SnapshotStore} restores only the page index, and pages become evictable once a published snapshot holds them. Dirty
+ * pages, which are in no snapshot yet, cannot be evicted. The cache exceeds its limit rather than fail or block, so the writer must take a snapshot
+ * if {@link #needsSnapshot()} and slow down if {@link #isDirtyFull()}. {@link SnapshotStore#doWork} warms the cache and releases unused memory.
+ *
+ * <p>Thread-safe. The memory is returned to the operating system when the last arena is closed.
  */
 public final class PageCache {
     private static final int EXTENT_BYTES_DEFAULT = 4 << 20;
@@ -21,23 +21,16 @@ public final class PageCache {
     private final FramePool pool;
     private final int pageSize;
 
-    /**
-     * An empty cache.
-     *
-     * @param capacityBytes bound on the memory for pages.
-     * @param pageSize      of all its arenas.
-     */
+    /** Creates an empty cache of at most {@code capacityBytes}, whose arenas all use the given page size. */
     public PageCache(final long capacityBytes, final int pageSize) {
         this(capacityBytes, pageSize, EXTENT_BYTES_DEFAULT, false);
     }
 
     /**
-     * An empty cache.
+     * Creates an empty cache of at most {@code capacityBytes}, whose arenas all use the given page size.
      *
-     * @param capacityBytes bound on the memory for pages.
-     * @param pageSize      of all its arenas.
-     * @param extentBytes   address space that is taken at a time, a power of two.
-     * @param hugePages     whether to ask the system for huge pages.
+     * @param extentBytes how much address space is allocated at a time; a power of two.
+     * @param hugePages true to request huge pages from the operating system.
      */
     public PageCache(final long capacityBytes, final int pageSize, final int extentBytes, final boolean hugePages) {
         if (Integer.bitCount(pageSize) != 1 || pageSize < PageDescriptor.PAGE_SIZE_MIN || pageSize > PageDescriptor.PAGE_SIZE_MAX) {
@@ -52,10 +45,9 @@ public final class PageCache {
     }
 
     /**
-     * A blank arena, for new tables or as the result of an {@link ArenaFactory}.
+     * Creates an empty arena, for new tables or for an {@link ArenaFactory}. The caller must close it.
      *
-     * @param pagesMax bound on its pages, in memory and on disk together.
-     * @return the arena; the caller closes it.
+     * @param pagesMax the maximum number of pages, in memory and on disk together.
      */
     public PageArena newArena(final int pagesMax) {
         if (pagesMax <= 0) {
@@ -64,31 +56,25 @@ public final class PageCache {
         return PageArena.over(new CachedPages(pool), pageSize, CachedPages.EXTENT_PAGES, pagesMax);
     }
 
-    /** @return bytes of a page. */
+    /** Returns the page size in bytes. */
     public int pageSize() {
         return pageSize;
     }
 
-    /** @return the bound. */
+    /** Returns the memory limit of the cache. */
     public long capacityBytes() {
         return pool.capacityBytes();
     }
 
-    /**
-     * Changes the bound. A smaller one is reached gradually.
-     *
-     * @param value in bytes.
-     */
+    /** Changes the memory limit, in bytes. The cache shrinks to a lower limit gradually. */
     public void capacityBytes(final long value) {
         pool.capacityBytes(value);
     }
 
     /**
-     * Does nothing.
+     * Has no effect.
      *
-     * @param value ignored.
-     * @return this.
-     * @deprecated a thread that misses a page always sleeps until it is read.
+     * @deprecated a thread that misses a page always sleeps until the page is read.
      */
     @Deprecated
     public PageCache pollReads(final boolean value) {
@@ -96,92 +82,77 @@ public final class PageCache {
     }
 
     /**
-     * Does nothing.
+     * Has no effect.
      *
-     * @param bytes ignored.
-     * @deprecated the cache decides how much memory it keeps ready.
+     * @deprecated the cache decides how much free memory it keeps ready.
      */
     @Deprecated
     public void keepSpare(final long bytes) {
     }
 
-    /** @return the memory that the cache has taken from the system. */
+    /** Returns how much memory the cache has taken from the operating system. */
     public long usedBytes() {
         return pool.residentBytes();
     }
 
-    /** @return bytes of live pages that no snapshot holds, in all arenas. */
+    /** Returns the size of the live pages that are in no snapshot yet, over all arenas. */
     public long dirtyBytes() {
         return pool.dirtyBytes();
     }
 
-    /**
-     * The share of one arena.
-     *
-     * @param arena of this cache.
-     * @return bytes of its live pages that no snapshot holds.
-     */
+    /** Returns the size of one arena's live pages that are in no snapshot yet. */
     public long dirtyBytes(final PageArena arena) {
         return arena.memory() instanceof CachedPages pages ? pages.dirtyBytes() : 0;
     }
 
     /**
-     * A counter whose growth bounds the pages that became dirty meanwhile, even if a snapshot was writing them.
-     *
-     * @param arena of this cache.
-     * @return bytes of the pages that were allocated or changed, each counted once per epoch.
+     * Returns the cumulative size of the arena's allocated or changed pages, counting each once per epoch. Its increase over an interval is an upper
+     * bound on the pages dirtied in that interval, even while a snapshot is being written.
      */
     public long changedBytes(final PageArena arena) {
         return arena.memory() instanceof CachedPages pages ? pages.changedBytes() : 0;
     }
 
-    /**
-     * The memory that copy-on-write costs one arena.
-     *
-     * @param arena of this cache.
-     * @return bytes of old page versions that are in memory for snapshots and views.
-     */
+    /** Returns the memory held by the arena's old page versions, which copy-on-write keeps for snapshots and read views. */
     public long retiredBytes(final PageArena arena) {
         return arena.memory() instanceof CachedPages pages ? pages.retiredPages() * pageSize : 0;
     }
 
-    /** @return true if dirty pages take more than three eighths of the cache. */
+    /** Returns true if dirty pages fill more than three eighths of the cache. */
     public boolean needsSnapshot() {
         return dirtyBytes() > capacityBytes() / 8 * 3;
     }
 
-    /** @return true if there is no {@link #dirtyRoomBytes() room} for more dirty pages. */
+    /** Returns true if there is no {@linkplain #dirtyRoomBytes() room} for more dirty pages. */
     public boolean isDirtyFull() {
         return dirtyRoomBytes() <= 0;
     }
 
     /**
-     * What is left of the three quarters of the cache that pages may take which cannot be evicted. Old versions that only pins hold count up to a
-     * quarter, because no snapshot makes them go away.
-     *
-     * @return in bytes; negative beyond that share.
+     * Returns how many more bytes of dirty pages fit; the result is negative if the limit is exceeded. Unevictable pages may fill three quarters of
+     * the cache. Pinned old page versions count for at most one quarter, because a snapshot would not free them.
      */
     public long dirtyRoomBytes() {
         final long quarter = capacityBytes() / 4;
         return 3 * quarter - dirtyBytes() - Math.min(quarter, pool.retainedBytes());
     }
 
-    /** @return operations on trees and cursors, less {@link #missCount()}: about those that found all their pages in memory. */
+    /** Estimates how many tree and cursor operations found all their pages in memory: the number of operations minus {@link #missCount()}. */
     public long hitCount() {
         return Math.max(0, pool.guardCount() - pool.missCount());
     }
 
-    /** @return pages that were read from a file because an operation needed them. */
+    /** Returns how many pages were read from disk because an operation needed them. */
     public long missCount() {
         return pool.missCount();
     }
 
-    /** @return pages that gave their memory to others. */
+    /** Returns how many pages were evicted to make room for others. */
     public long evictionCount() {
         return pool.evictionCount();
     }
 
-    /** @return those of the evicted pages that were read only lately, and left through the 2Q queue. */
+    /** Returns how many of the evicted pages had been loaded only recently and left through the 2Q probation queue. */
     public long probationEvictionCount() {
         return pool.probationEvictionCount();
     }

@@ -3,39 +3,23 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.pace.Pacer;
 
 /**
- * Spaces out bytes on a clock that is an argument: after n bytes, nothing for n / rate. Who comes a little late, because a thread does not wake to
- * the microsecond, catches up; more than that is not saved up, so a slice never follows a burst.
- *
- * <p>Owner: the Snapshotter.
+ * Limits a byte rate, using times supplied by the caller: after n bytes, nothing is allowed for n / rate seconds. A caller that wakes up to 2 ms late
+ * catches up, but idle time earns no credit, so there are no bursts. Not thread-safe.
  */
 public final class RateLimit {
     private final Pacer pacer;
 
-    /**
-     * Nothing was spent yet.
-     *
-     * @param bytesPerSecond 0 for no limit.
-     */
+    /** Creates a limit of {@code bytesPerSecond}; 0 means unlimited. */
     public RateLimit(final long bytesPerSecond) {
         pacer = new Pacer(bytesPerSecond, null, System::nanoTime);
     }
 
-    /**
-     * May more go now?
-     *
-     * @param nowNs monotonic time.
-     * @return false while what was spent is still being waited for.
-     */
+    /** Returns true if more bytes may be transferred at the given monotonic time. */
     public boolean allows(final long nowNs) {
         return pacer.allows(nowNs);
     }
 
-    /**
-     * Bytes went.
-     *
-     * @param bytes of them.
-     * @param nowNs monotonic time.
-     */
+    /** Records that {@code bytes} were transferred at the given monotonic time. */
     public void spent(final long bytes, final long nowNs) {
         pacer.spent(bytes, nowNs);
     }

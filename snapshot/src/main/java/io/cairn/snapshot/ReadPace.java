@@ -1,19 +1,14 @@
 package io.cairn.snapshot;
 
 /**
- * Told of what is read where a snapshot is installed beside a state in use, so that whoever owns the processor and the disk meanwhile may spread it
- * over time: reading a gigabyte at once takes a core, and the memory's bandwidth, from those whom clients wait for. Opening a store is not paced:
- * nobody is served before it ends.
+ * Throttles the reads that verify and restore a snapshot while the node is serving. Reading a gigabyte at full speed would take a core and memory
+ * bandwidth away from client requests. Opening a store is not throttled, because no client is served until it completes.
  */
 @FunctionalInterface
 public interface ReadPace {
-    /** Everything at once. */
+    /** Applies no throttling. */
     ReadPace NONE = bytes -> { };
 
-    /**
-     * So many bytes were read, and checked or put in their place.
-     *
-     * @param bytes of them; may block the Snapshotter for as long as they should take.
-     */
+    /** Called after {@code bytes} have been read and verified or restored. It may block the calling thread to enforce a rate. */
     void onRead(long bytes);
 }

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a restore found.
+ * The outcome of restoring the newest snapshot.
  *
- * @param loaded   the newest snapshot that is whole; empty if there is none.
- * @param skipped  names of the newer ones that are damaged.
- * @param findings what is wrong with those, with file and offset. An operator must see them even though the node starts.
+ * @param loaded the newest intact snapshot, or empty if there is none.
+ * @param skipped the names of newer snapshots that are damaged.
+ * @param findings the damage in those snapshots, with file and offset. Report it to the operator even though the node starts.
  */
 public record RestoreReport(Optional<LoadedSnapshot> loaded, List<String> skipped, List<SnapshotFinding> findings) {
 }

@@ -6,13 +6,15 @@ import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.format.PageFileWriter;
 
 /**
- * Frees the memory of old page versions while their snapshot is still being written. A page that changes during a snapshot exists twice. Once the
- * old version is in the fsynced part of the snapshot's file, whoever still pins it can read it from there.
- *
- * <p>Owner: the Snapshotter, while the snapshot's root is pinned.
+ * Frees old page versions while their snapshot is still being written. A page that changes during a snapshot is in memory twice. Once the old version
+ * is in the fsynced part of the snapshot file, it can be evicted and read back from there. Runs on the Snapshotter while the snapshot's root is
+ * pinned.
  */
 final class RetiredPageRelease implements AutoCloseable {
-    /** Each pass scans the page table, so there are only so many, and only where old versions are more than a small share of it. */
+    /**
+     * Each pass scans the whole page table, so the number of passes is limited, and a pass runs only if at least 1 / SHARE_MIN of the pages are old
+     * versions.
+     */
     private static final int PASSES_MAX = 32;
     private static final int SHARE_MIN = 16;
 
@@ -33,7 +35,7 @@ final class RetiredPageRelease implements AutoCloseable {
         cached.onWritten(pageId);
     }
 
-    /** After each slice. */
+    /** Evicts the old versions that have been fsynced, if a pass is due. Call it after each slice of the snapshot. */
     void doWork() {
         final int synced = pages.syncedPages();
         final int stored = pages.stored().cardinality();

@@ -3,7 +3,7 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.cache.RemovedFiles;
 import io.cairn.wal.io.StorageFile;
 
-/** A store's side of {@link RemovedFiles}. Owner: the thread of the store. */
+/** Gives {@link RemovedFiles} access to the store's catalog and disk space. Runs on the store's thread. */
 final class ScratchSpace implements RemovedFiles.Store {
     private final SnapshotContext context;
     private final SnapshotShelf shelf;
@@ -20,7 +20,7 @@ final class ScratchSpace implements RemovedFiles.Store {
         return shelf.catalog.get(snapshot) == null && !upkeep.isWriting(snapshot) && !shelf.isKnownDamaged(snapshot);
     }
 
-    /** Half of what no snapshot in progress needs: the log and the next snapshot go on during the copy. */
+    /** Offers half of the free space that a running snapshot does not need, because the log and the next snapshot keep growing during the copy. */
     @Override
     public long roomBytes() {
         return (context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - upkeep.unwrittenBytes()) / 2;

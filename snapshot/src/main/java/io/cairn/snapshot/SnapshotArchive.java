@@ -6,10 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The snapshots of a directory that belongs to somebody else: listed and restored, and nothing is changed. A {@link SnapshotStore} removes what a
- * crash left behind and sets damaged snapshots aside; this one only says what is wrong.
- *
- * <p>One thread.
+ * Read-only access to a snapshot directory that another process may own. Unlike a {@link SnapshotStore}, it never deletes crash leftovers or renames
+ * damaged snapshots; it only reports them. Not thread-safe.
  */
 public final class SnapshotArchive {
     private final SnapshotContext context;
@@ -19,7 +17,7 @@ public final class SnapshotArchive {
     /**
      * Reads every manifest.
      *
-     * @param context concluded; only directory, port, read threads and structure check count.
+     * @param context a concluded context. Only its directory, storage I/O, read threads, preload size and structure check are used.
      * @throws SnapshotException if a snapshot was written by a newer build.
      */
     public SnapshotArchive(final SnapshotContext context) {
@@ -29,30 +27,20 @@ public final class SnapshotArchive {
         findings.addAll(reader.findings());
     }
 
-    /**
-     * Published snapshots whose manifest and chain are there.
-     *
-     * @return oldest first.
-     */
+    /** Returns the published snapshots that have a readable manifest and a complete chain, oldest first. */
     public List<SnapshotManifest> list() {
         return catalog.all();
     }
 
-    /**
-     * What was found wrong so far, in manifests and by {@link #restore}.
-     *
-     * @return the findings.
-     */
+    /** Returns the damage found so far, in manifests and by {@link #restore}. */
     public List<SnapshotFinding> findings() {
         return List.copyOf(findings);
     }
 
     /**
-     * Restores one snapshot.
+     * Restores a snapshot from {@link #list()} into an arena created by {@code factory}.
      *
-     * @param manifest of {@link #list()}.
-     * @param factory  makes the blank arena.
-     * @return the state; null where it is damaged, and {@link #findings()} say how.
+     * @return the state, or null if the snapshot is damaged; {@link #findings()} then has the details.
      */
     public LoadedSnapshot restore(final SnapshotManifest manifest, final ArenaFactory factory) {
         try (SnapshotChain chain = SnapshotReader.open(context, catalog.chain(manifest))) {

@@ -18,15 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One snapshot that is written here, from pages and a machine's files to its {@link Publication}.
- *
- * <p>Owner: the Snapshotter.
+ * Writes the files of one local snapshot (pages, then the state machine's files) and commits them through a {@link Publication}. Runs on the
+ * Snapshotter.
  */
 final class SnapshotBuild {
     private static final long UNCACHED_BYTES_MIN = 32L << 20;
-    /** A write that bypasses the system's cache waits for the device, so it has to be large. */
+    /** The size of a direct I/O write. Each one waits for the device, so it must be large. */
     private static final int UNCACHED_WRITE_BYTES = 4 << 20;
-    /** Where page misses use the same device, they wait for such a write. */
+    /** A smaller direct I/O write, for when page cache misses use the same device and queue behind each write. */
     private static final int SHARED_WRITE_BYTES = 1 << 20;
 
     private final SnapshotContext context;
@@ -40,10 +39,10 @@ final class SnapshotBuild {
     private MachineSink machine;
 
     /**
-     * A build of the manifest's name. Its page image and base must be known, and the page sets be in the buffers.
+     * The manifest's page image and base must be set, and the buffers must hold the live and stored page sets.
      *
-     * @param manifest     with the bytes of the live pages that stay in older files; those written here are added.
-     * @param contentBytes the estimated size of the records.
+     * @param manifest counts the bytes of the live pages that stay in older files; the build adds those that it writes.
+     * @param contentBytes the estimated size of the page records.
      */
     SnapshotBuild(final SnapshotContext context, final SnapshotBuffers buffers, final SnapshotManifest.Builder manifest, final long contentBytes) {
         this.contentBytes = contentBytes;
@@ -54,12 +53,12 @@ final class SnapshotBuild {
         publication = new Publication(io, context.dir(), name());
     }
 
-    /** The most that headers, the index and the manifest take. */
+    /** Returns an upper bound on the size of the headers, the page index and the manifest. */
     static long overheadBytes(final int pageCount, final int storedPages) {
         return PageFile.HEADER_LENGTH + storedPages * 8L + pageCount / 4L + 8192L;
     }
 
-    /** Refuses before anything is written what would take the last bytes of the disk. */
+    /** Throws before anything is written if the snapshot would use up the disk's reserved free space. */
     static void checkSpace(final SnapshotContext context, final long neededBytes) {
         final long usable = context.storageIo().usableSpaceBytes(context.dir());
         if (usable < neededBytes + context.spaceReserveBytes()) {
@@ -68,7 +67,7 @@ final class SnapshotBuild {
         }
     }
 
-    /** Makes the directory and begins the page files. */
+    /** Creates the temporary directory and the page files. */
     void open() {
         checkSpace(context, contentBytes + overheadBytes(manifest.pages.pageCount(), manifest.pages.storedPages()));
         publication.open();
@@ -80,8 +79,9 @@ final class SnapshotBuild {
     }
 
     /**
-     * The system's page cache costs a copy, an allocation and a release for each page. That is wasted on a state so large that the system would
-     * evict the pages before anybody reads them. A state that fits its own cache needs them only after a restart, so it skips the cache under load.
+     * Returns the write size for direct I/O, or 0 to write through the OS page cache, which costs a copy, an allocation and a release per page. That
+     * cost is wasted if the state is so large that the OS evicts the pages before they are read. A state that fits its own cache rereads them only
+     * after a restart, so it also uses direct I/O under heavy load.
      */
     private int uncachedBytes() {
         final long liveBytes = (long)manifest.pages.livePages() * manifest.pages.pageSize();
@@ -104,12 +104,12 @@ final class SnapshotBuild {
         return pages;
     }
 
-    /** Opens the page file for reading, before the publication. */
+    /** Opens the page file for reading while the snapshot is still unpublished. */
     StorageFile openPages() {
         return io.open(publication.directory().resolve(PageFile.FILE_NAME), OpenMode.READ);
     }
 
-    /** Writes the next pages; returns bytes, or −1 when all are written and forced. */
+    /** Writes the next slice of pages. Returns the bytes written, or -1 once all pages are written and fsynced. */
     int pagesSlice(final PageProvider provider) {
         if (pages.isComplete()) {
             manifest.liveRecordBytes += pages.recordBytes();
@@ -119,12 +119,12 @@ final class SnapshotBuild {
         return pages.writeSlice(provider);
     }
 
-    /** Takes the machine's own files. */
+    /** Returns the sink for the state machine's own files. */
     MachineSink machine() {
         return machine;
     }
 
-    /** Ends the machine's files and publishes. */
+    /** Finishes the state machine's files and publishes the snapshot. */
     SnapshotManifest publish() {
         machine.finish(files);
         manifest.files = files;
@@ -133,7 +133,7 @@ final class SnapshotBuild {
         return published;
     }
 
-    /** Closes everything and removes what was written. */
+    /** Closes all files and deletes what was written. */
     void discard() {
         try {
             if (pages != null) {
@@ -143,7 +143,7 @@ final class SnapshotBuild {
                 machine.close();
             }
         } catch (final RuntimeException ignore) {
-            // The files are given up; what counts is that the directory goes.
+            // The files are being discarded, so a failed close must not prevent deleting the directory.
         }
         publication.discard();
     }

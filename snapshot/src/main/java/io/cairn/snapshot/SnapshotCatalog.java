@@ -13,28 +13,27 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The published snapshots of a store and what follows from them: chains, what is kept, and up to where the log may be released. Pure.
+ * The in-memory list of a store's published snapshots. Derives their chains, which ones to retain, and how far the log may be compacted. Does no I/O,
+ * and runs on the Snapshotter.
  *
- * <p>A snapshot is <i>restorable</i> if its whole chain is there. From format 3 on, an old one loses the end of its chain while newer ones still
- * need its pages. It is then only a <i>part</i> of those, which is no damage.
- *
- * <p>Owner: the Snapshotter.
+ * <p>A snapshot is <i>restorable</i> if its whole chain exists. From format 3 on, an old snapshot can lose the oldest files of its chain while newer
+ * snapshots still need its pages. Such a snapshot is called a <i>part</i>, and is not considered damaged.
  */
 final class SnapshotCatalog {
-    /** Longer chains than this are not written and not followed. */
+    /** Chains longer than this are neither written nor read. */
     static final int CHAIN_LENGTH_MAX = 1_000;
 
     private final TreeMap<String, Entry> entries = new TreeMap<>();
-    /** Parts that were received before the snapshot that needs them. */
+    /** Snapshots with an incomplete chain that were received from a peer before the newer snapshot that needs them. */
     private final Set<String> receivedParts = new HashSet<>();
-    /** By name, null for a broken one; emptied by every change. */
+    /** Caches each snapshot's chain by name; a null value means the chain is incomplete. Cleared by every change to the catalog. */
     private final Map<String, List<SnapshotManifest>> chains = new HashMap<>();
     private long changes;
     private long resolvedAt = -1;
     private SnapshotManifest newest;
     private SnapshotManifest fallback;
 
-    /** Grows whenever a snapshot is added or removed. */
+    /** Returns a counter that increases whenever a snapshot is added or removed. */
     long changes() {
         return changes;
     }
@@ -61,23 +60,23 @@ final class SnapshotCatalog {
         return entry == null ? null : entry.manifest;
     }
 
-    /** The restorable ones, oldest first: names sort by index. */
+    /** Returns the restorable snapshots, oldest first. Names sort by log index. */
     List<SnapshotManifest> all() {
         return new ArrayList<>(withParts().stream().filter(manifest -> chain(manifest) != null).toList());
     }
 
-    /** Every directory, oldest first. */
+    /** Returns all snapshots, restorable or not, oldest first. */
     List<SnapshotManifest> withParts() {
         return entries.values().stream().map(Entry::manifest).toList();
     }
 
-    /** The newest restorable one, or null. */
+    /** Returns the newest restorable snapshot, or null. */
     SnapshotManifest newest() {
         resolve();
         return newest;
     }
 
-    /** The newest snapshot that shares no file with the newest of all, or null: what a node falls back to whatever happens to the newest. */
+    /** Returns the newest snapshot that shares no file with the newest one, or null. No damage to the newest chain can affect it. */
     SnapshotManifest fallback() {
         resolve();
         return fallback;
@@ -101,7 +100,7 @@ final class SnapshotCatalog {
         }
     }
 
-    /** A snapshot and the older ones that it needs, the newest first; null if one of them is not there. Unmodifiable. */
+    /** Returns an unmodifiable list of a snapshot and the older ones that it needs, newest first, or null if one of them is missing. */
     List<SnapshotManifest> chain(final SnapshotManifest top) {
         if (get(top.name()) != top) {
             return follow(top);
@@ -126,7 +125,7 @@ final class SnapshotCatalog {
         return Collections.unmodifiableList(chain);
     }
 
-    /** The name at which the chain of a snapshot that cannot be restored breaks off. */
+    /** Returns the name of the first missing base in the chain of an unrestorable snapshot. */
     String missingBase(final SnapshotManifest top) {
         SnapshotManifest element = top;
         for (SnapshotManifest below = base(top); below != null && below.isIncremental(); below = base(below)) {
@@ -135,20 +134,22 @@ final class SnapshotCatalog {
         return element.base().orElseThrow().name();
     }
 
-    /** Whether a snapshot that cannot be restored is expected to be so. */
+    /** Returns true if the snapshot's chain may legitimately be incomplete, because it only supplies pages to newer snapshots. */
     boolean isPart(final SnapshotManifest manifest) {
         final SnapshotManifest top = newest();
         return receivedParts.contains(manifest.name()) ||
             top != null && top.layout().header().hasRecords() && manifest.name().compareTo(top.name()) < 0;
     }
 
-    /** The index of the newest snapshot that does not need the named one; 0 if there is none. */
+    /** Returns the log index of the newest snapshot that does not depend on the named one, or 0 if there is none. */
     long newestIndexWithout(final String name) {
         return all().stream().filter(manifest -> chain(manifest).stream().noneMatch(element -> element.name().equals(name)))
             .mapToLong(SnapshotManifest::index).max().orElse(0);
     }
 
-    /** The base that an increment names, or the newest merged snapshot of format 2 that replaces it; null if there is neither. */
+    /**
+     * Returns the base of an incremental snapshot, or the newest merged snapshot (format 2) that replaces that base. Returns null if neither exists.
+     */
     SnapshotManifest base(final SnapshotManifest increment) {
         final SnapshotBase base = increment.base().orElseThrow();
         if (base.name().compareTo(increment.name()) >= 0) {
@@ -175,7 +176,7 @@ final class SnapshotCatalog {
         if (!Collections.disjoint(chain, other)) {
             return false;
         }
-        // Of a chain only the top's machine files are read.
+        // A restore reads the state machine's files only from the newest snapshot of a chain, so only those are compared.
         final Set<Long> linked = new HashSet<>();
         for (final SnapshotFile file : chain.get(0).files()) {
             if (file.linked()) {
@@ -190,22 +191,28 @@ final class SnapshotCatalog {
         return true;
     }
 
-    /** Two linked files of one length and checksum are taken for two names of one file. */
+    /** Hard-linked files with the same length and checksum are assumed to be the same file. */
     private static long identity(final SnapshotFile file) {
         return file.lengthBytes() * 31 ^ (long)file.checksum() << 32;
     }
 
-    /** Log entries below this may be released; 0 while there is nothing to fall back to. */
+    /** Returns the index below which the log may be compacted, or 0 if there is no fallback snapshot. */
     long releasableIndex(final long trailingEntries) {
         return fallback() == null ? 0 : Math.max(0, fallback().index() - trailingEntries);
     }
 
-    /** What may be deleted while {@code retain} indexes and what is leased are kept, dependants before what they are built on. */
+    /**
+     * Returns the snapshots that can be deleted while keeping the newest {@code retain} log indexes, the fallback and all leased snapshots. Each
+     * snapshot is listed before its base.
+     */
     List<SnapshotManifest> expendable(final int retain, final Collection<String> leased) {
         return expendable(retain, true, leased);
     }
 
-    /** The same, with or without the fallback. A fallback of the newest index counts as one of those retained. */
+    /**
+     * Returns the snapshots that can be deleted, optionally keeping the fallback. A fallback with the same log index as the newest snapshot counts
+     * towards {@code retain}.
+     */
     List<SnapshotManifest> expendable(final int retain, final boolean keepsFallback, final Collection<String> leased) {
         final Set<String> kept = new HashSet<>(leased);
         final SnapshotManifest top = newest();
@@ -220,7 +227,7 @@ final class SnapshotCatalog {
             }
         }
         if (keepsFallback && top != null) {
-            // Each element of the newest chain is a future fallback, and must stay restorable until then.
+            // Each snapshot of the newest chain will become the fallback later, so it must stay restorable.
             chain(top).forEach(element -> keep(element, kept));
             keep(fallback == null ? top : fallback, kept);
         }
@@ -235,13 +242,13 @@ final class SnapshotCatalog {
         }
     }
 
-    /** Received parts whose snapshot has not arrived, the oldest first. They are kept so that an interrupted transfer can go on. */
+    /** Returns, oldest first, the received bases of a snapshot that has not arrived yet. They are kept so that an interrupted transfer can resume. */
     List<SnapshotManifest> earlyParts() {
         final Map<String, Entry> newer = newest() == null ? entries : entries.tailMap(newest().name(), false);
         return newer.values().stream().map(Entry::manifest).filter(manifest -> receivedParts.contains(manifest.name())).toList();
     }
 
-    /** Those that should be restorable and are not: a base is missing, or is not the one they were built on. */
+    /** Returns the snapshots that should be restorable but whose base is missing or differs from the one they were built on. */
     List<SnapshotManifest> broken() {
         return withParts().stream().filter(manifest -> chain(manifest) == null && !isPart(manifest)).toList();
     }

@@ -9,12 +9,10 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
-/**
- * Configures a {@link SnapshotStore}. Set what differs, then {@link #conclude()} validates, once.
- */
+/** Configures a {@link SnapshotStore}. Set the values that differ from the defaults, then call {@link #conclude()} to validate them. */
 public final class SnapshotContext {
     private static final long UNTHROTTLED_SYNC_BYTES = 8L << 20;
-    /** Where no commit waits for an fsync on the same disk. */
+    /** The fsync interval of an unthrottled snapshot if no commit waits for an fsync on the same disk. */
     private static final long UNTHROTTLED_SYNC_BYTES_ALONE = 32L << 20;
 
     private Path dir;
@@ -46,15 +44,14 @@ public final class SnapshotContext {
     private long cacheBytes;
     private LongSupplier durableIndex = () -> Long.MAX_VALUE;
 
-    /** The defaults: two snapshots kept, chains of up to eight increments, no rate limit. */
+    /** Creates a context with the defaults: two retained snapshots, chains of up to eight incremental snapshots, and no rate limit. */
     public SnapshotContext() {
     }
 
     /**
-     * Checks every value, once, before use.
+     * Validates all values. Call it once, before the context is used.
      *
-     * @return this.
-     * @throws IllegalArgumentException that names the key, the value and what would be right.
+     * @throws IllegalArgumentException if a value is invalid; the message names the setting and the valid values.
      */
     public SnapshotContext conclude() {
         check(dir != null, "dir", dir, "give the snapshot directory");
@@ -80,161 +77,93 @@ public final class SnapshotContext {
         }
     }
 
-    /**
-     * Where snapshots are.
-     *
-     * @return the directory.
-     */
+    /** Returns the snapshot directory. */
     public Path dir() {
         return dir;
     }
 
-    /**
-     * Where snapshots are; created if missing. Belongs to one store; the owner of the data directory holds the lock.
-     *
-     * @param value the directory.
-     * @return this.
-     */
+    /** Sets the snapshot directory, which is created if it is missing. Only one store may use it, and the caller is responsible for locking it. */
     public SnapshotContext dir(final Path value) {
         dir = value;
         return this;
     }
 
-    /**
-     * All file access goes through it.
-     *
-     * @return the port.
-     */
+    /** Returns the file system interface used for all file access. */
     public StorageIo storageIo() {
         return storageIo;
     }
 
-    /**
-     * All file access goes through it.
-     *
-     * @param value the port.
-     * @return this.
-     */
+    /** Sets the file system interface used for all file access. */
     public SnapshotContext storageIo(final StorageIo value) {
         storageIo = value;
         return this;
     }
 
-    /**
-     * Whose state this is.
-     *
-     * @return cluster id.
-     */
+    /** Returns the id of the cluster that the state belongs to. */
     public long clusterId() {
         return clusterId;
     }
 
-    /**
-     * Whose state this is: written into every manifest; a snapshot of another cluster is never restored.
-     *
-     * @param value cluster id.
-     * @return this.
-     */
+    /** Sets the cluster id that is written into every manifest. A snapshot with another id is rejected, unless {@link #anyCluster()} is set. */
     public SnapshotContext clusterId(final long value) {
         clusterId = value;
         return this;
     }
 
-    /**
-     * Whether snapshots are restored whatever cluster their manifest names.
-     *
-     * @return false by default.
-     */
+    /** Returns true if a restore ignores the cluster id in the manifest. The default is false. */
     public boolean anyCluster() {
         return anyCluster;
     }
 
     /**
-     * Members know each other by the configuration: one that began as a single node writes another id into its files than those that joined it, and
-     * all of them send each other snapshots.
-     *
-     * @param value whether the id counts for nothing.
-     * @return this.
+     * Sets whether a restore ignores the cluster id. Cluster members need this: a member that started as a single node writes a different id from
+     * those that joined later, yet they exchange snapshots.
      */
     public SnapshotContext anyCluster(final boolean value) {
         anyCluster = value;
         return this;
     }
 
-    /**
-     * The state machine's name.
-     *
-     * @return the name.
-     */
+    /** Returns the state machine's name. */
     public String machineName() {
         return machineName;
     }
 
-    /**
-     * The state machine's name: a snapshot of another machine is never restored.
-     *
-     * @param value letters, digits and {@code . _ -}.
-     * @return this.
-     */
+    /** Sets the state machine's name, which may contain letters, digits and {@code . _ -}. A snapshot of another state machine is never restored. */
     public SnapshotContext machineName(final String value) {
         machineName = value;
         return this;
     }
 
-    /**
-     * Version of the machine's state.
-     *
-     * @return the version.
-     */
+    /** Returns the version of the state machine's data. */
     public int machineVersion() {
         return machineVersion;
     }
 
-    /**
-     * Version of the machine's state: written into the manifest; one of a newer version is never restored.
-     *
-     * @param value the version.
-     * @return this.
-     */
+    /** Sets the version of the state machine's data, which is written into the manifest. A snapshot with a higher version is never restored. */
     public SnapshotContext machineVersion(final int value) {
         machineVersion = value;
         return this;
     }
 
-    /**
-     * How many of the newest are kept.
-     *
-     * @return at least 2.
-     */
+    /** Returns how many of the newest snapshots are retained. */
     public int retain() {
         return retain;
     }
 
-    /**
-     * How many of the newest are kept, with what their chains need; the newest one that shares no file with the newest of all is kept besides.
-     *
-     * @param value at least 2.
-     * @return this.
-     */
+    /** Sets how many of the newest snapshots are retained together with their chains; at least 2. The fallback snapshot is retained in addition. */
     public SnapshotContext retain(final int value) {
         retain = value;
         return this;
     }
 
-    /**
-     * The most older snapshots that one snapshot needs.
-     *
-     * @return 0 = full ones only.
-     */
+    /** Returns the maximum number of older snapshots that a snapshot may depend on; 0 means full snapshots only. */
     public int chainMax() {
         return chainMax;
     }
 
     /**
-     * The most older snapshots that one snapshot needs. It copies the live pages of any further ones.
-     *
-     * @param value 0 = full ones only.
-     * @return this.
+     * Sets the maximum number of older snapshots that a snapshot may depend on; it copies the live pages of any others. 0 means full snapshots only.
      */
     public SnapshotContext chainMax(final int value) {
         chainMax = value;
@@ -242,10 +171,9 @@ public final class SnapshotContext {
     }
 
     /**
-     * Has no effect.
+     * Returns the value that was set, which has no effect.
      *
-     * @return what was set.
-     * @deprecated each snapshot cleans its chain, and nothing is merged.
+     * @deprecated each snapshot cleans its own chain, so snapshots are never merged.
      */
     @Deprecated
     public int mergeChainLength() {
@@ -253,11 +181,9 @@ public final class SnapshotContext {
     }
 
     /**
-     * Has no effect.
+     * Has no effect, but the value must not be negative.
      *
-     * @param value 0 or more.
-     * @return this.
-     * @deprecated each snapshot cleans its chain, and nothing is merged.
+     * @deprecated each snapshot cleans its own chain, so snapshots are never merged.
      */
     @Deprecated
     public SnapshotContext mergeChainLength(final int value) {
@@ -265,80 +191,47 @@ public final class SnapshotContext {
         return this;
     }
 
-    /**
-     * An increment that would store more than this share of the live pages is written as a full one.
-     *
-     * @return percent.
-     */
+    /** Returns the percentage of the live pages above which a full snapshot is written instead of an incremental one. */
     public int incrementPercentMax() {
         return incrementPercentMax;
     }
 
-    /**
-     * An increment that would store more than this share of the live pages is written as a full one.
-     *
-     * @param value percent.
-     * @return this.
-     */
+    /** Sets the percentage of the live pages above which a full snapshot is written instead of an incremental one. */
     public SnapshotContext incrementPercentMax(final int value) {
         incrementPercentMax = value;
         return this;
     }
 
-    /**
-     * Rate limit of writing, in bytes before compression.
-     *
-     * @return bytes per second, 0 = none.
-     */
+    /** Returns the write rate limit, counted before compression; 0 means unlimited. */
     public long rateBytesPerSecond() {
         return rateBytesPerSecond;
     }
 
-    /**
-     * Rate limit of writing, in bytes before compression.
-     *
-     * @param value bytes per second, 0 = none.
-     * @return this.
-     */
+    /** Sets the write rate limit, counted before compression; 0 means unlimited. */
     public SnapshotContext rateBytesPerSecond(final long value) {
         rateBytesPerSecond = value;
         return this;
     }
 
-    /**
-     * Most bytes written by one duty cycle.
-     *
-     * @return bytes.
-     */
+    /** Returns the maximum number of bytes written in one duty cycle. */
     public int sliceBytes() {
         return sliceBytes;
     }
 
-    /**
-     * Most bytes written by one duty cycle, and the size of the store's one buffer.
-     *
-     * @param value 64k to 64m.
-     * @return this.
-     */
+    /** Sets the maximum number of bytes written in one duty cycle, from 64 KiB to 64 MiB. This is also the size of the store's write buffer. */
     public SnapshotContext sliceBytes(final int value) {
         sliceBytes = value;
         return this;
     }
 
-    /**
-     * Written bytes after which the file is forced.
-     *
-     * @return bytes.
-     */
+    /** Returns how many bytes are written between two fsyncs of a snapshot file. */
     public long forceBytes() {
         return forceBytes;
     }
 
     /**
-     * Written bytes after which the file is forced, so that no more than this is dirty when the log forces a group on the same device.
-     *
-     * @param value bytes, at least a slice.
-     * @return this.
+     * Sets how many bytes are written between two fsyncs; at least {@link #sliceBytes()}. This bounds the dirty data that can delay a log fsync on
+     * the same device.
      */
     public SnapshotContext forceBytes(final long value) {
         forceBytes = value;
@@ -350,153 +243,98 @@ public final class SnapshotContext {
     }
 
     /**
-     * Spares a log on the same device when snapshots are removed.
-     *
-     * @param value that deletes their files, driven and closed by the owner of the store; null, the default, frees their room at once.
-     * @return this.
+     * Deletes snapshot files gradually, so that deletions do not stall a log on the same device. The caller drives and closes {@code value}. With
+     * null, the default, files are deleted at once.
      */
     public SnapshotContext removal(final GradualRemoval value) {
         removal = value;
         return this;
     }
 
-    /**
-     * Space that a snapshot leaves free.
-     *
-     * @return bytes.
-     */
+    /** Returns how much disk space a snapshot must leave free. */
     public long spaceReserveBytes() {
         return spaceReserveBytes;
     }
 
-    /**
-     * Space that a snapshot leaves free: one that would need more fails before it writes, so that it never takes the log's last bytes.
-     *
-     * @param value bytes.
-     * @return this.
-     */
+    /** Sets how much disk space a snapshot must leave free for the log. A snapshot that does not fit fails before it writes anything. */
     public SnapshotContext spaceReserveBytes(final long value) {
         spaceReserveBytes = value;
         return this;
     }
 
-    /**
-     * Entries kept in the log below the releasable snapshot.
-     *
-     * @return entries.
-     */
+    /** Returns how many log entries are kept before the log's compaction point. */
     public long trailingEntries() {
         return trailingEntries;
     }
 
-    /**
-     * Entries kept in the log below the releasable snapshot, for followers and subscribers that are behind.
-     *
-     * @param value entries.
-     * @return this.
-     */
+    /** Sets how many log entries are kept before the log's compaction point, for lagging followers and subscribers. */
     public SnapshotContext trailingEntries(final long value) {
         trailingEntries = value;
         return this;
     }
 
-    /**
-     * Threads that read pages in a restore.
-     *
-     * @return 1 = the caller's only.
-     */
+    /** Returns how many threads read pages during a restore, including the caller's. */
     public int readThreads() {
         return readThreads;
     }
 
-    /**
-     * Threads that read pages in a restore, the caller's included. More than 1 needs a {@link StorageIo} that may be shared between threads.
-     *
-     * @param value 1 = the caller's only.
-     * @return this.
-     */
+    /** Sets how many threads read pages during a restore, including the caller's. More than 1 requires a thread-safe {@link StorageIo}. */
     public SnapshotContext readThreads(final int value) {
         readThreads = value;
         return this;
     }
 
-    /**
-     * Whether files that a machine offers are taken over as they are.
-     *
-     * @return false = copied.
-     */
+    /** Returns true if a state machine's files are adopted in place, and false if they are copied. */
     public boolean linkAdopted() {
         return linkAdopted;
     }
 
     /**
-     * Whether files that a machine offers (a checkpoint's) are taken over as they are. They may be hard links to the machine's own files and to
-     * other snapshots', so one bad sector may damage several snapshots: the log is then kept back to a snapshot that shares none of them. False
-     * copies them.
-     *
-     * @param value true to take them over.
-     * @return this.
+     * Sets whether a state machine's files, such as a checkpoint, are adopted in place instead of copied. They may be hard links shared with the live
+     * state and other snapshots, so one bad sector can damage several snapshots. The log is then retained back to a snapshot that shares none of
+     * them.
      */
     public SnapshotContext linkAdopted(final boolean value) {
         linkAdopted = value;
         return this;
     }
 
-    /**
-     * The log's durable index.
-     *
-     * @return asked before a snapshot is published.
-     */
+    /** Returns the supplier of the log's durable index, which is checked before a snapshot is published. */
     public LongSupplier durableIndex() {
         return durableIndex;
     }
 
     /**
-     * The log's durable index: a snapshot that is written waits with its publication until its index is durable here.
-     *
-     * @param value read by the Snapshotter; default: everything is durable.
-     * @return this.
+     * Sets the supplier of the log's durable index. A snapshot is not published until its index is durable in the log. The Snapshotter calls the
+     * supplier. By default every index counts as durable.
      */
     public SnapshotContext durableIndex(final LongSupplier value) {
         durableIndex = value;
         return this;
     }
 
-    /**
-     * Whether a restore also checks that the pages make up trees.
-     *
-     * @return false = checksums, page ids and epochs only.
-     */
+    /** Returns true if a restore checks the tree structure, and false if it checks only checksums, page ids and epochs. */
     public boolean verifyStructure() {
         return verifyStructure;
     }
 
     /**
-     * Whether a restore also checks that the pages make up trees, key by key. Checksums are compared in any case, so this finds mistakes of the
-     * program that wrote the snapshot, not of the disk; it costs about as much again as reading.
-     *
-     * @param value true to check.
-     * @return this.
+     * Sets whether a restore also checks the tree structure, key by key. Checksums already detect disk errors, so this finds bugs in the program that
+     * wrote the snapshot. It roughly doubles the restore time.
      */
     public SnapshotContext verifyStructure(final boolean value) {
         verifyStructure = value;
         return this;
     }
 
-    /**
-     * Whether a snapshot that shares no file with the newest is kept.
-     *
-     * @return true by default.
-     */
+    /** Returns true, the default, if a fallback snapshot that shares no file with the newest one is retained. */
     public boolean fallback() {
         return fallback;
     }
 
     /**
-     * Whether a snapshot that shares no file with the newest is kept, and the log after it.
-     *
-     * @param value false to release the log up to the newest snapshot, and to keep only that one unless {@link #retain()} is above 2.
-     * @return this.
+     * Sets whether a fallback snapshot that shares no file with the newest one is retained, along with the log after it. If false, the log can be
+     * compacted up to the newest snapshot, and only that snapshot is retained unless {@link #retain()} is above 2.
      */
     public SnapshotContext fallback(final boolean value) {
         fallback = value;
@@ -508,33 +346,29 @@ public final class SnapshotContext {
     }
 
     /**
-     * Lets cleaning take into account the log that the fallback keeps.
+     * Lets cleaning account for the log that is retained for the fallback.
      *
-     * @param value gives the bytes of log that could be released if recovery began at an index; called by the Snapshotter.
-     * @return this.
+     * @param value returns the bytes of log that could be deleted if recovery started at a given index. The Snapshotter calls it.
      */
     public SnapshotContext releasableLogBytes(final LongUnaryOperator value) {
         releasableLogBytes = value;
         return this;
     }
 
-    /** The unit of cleaning: a step copies four times as much, and an idle store tolerates a quarter of it as waste. */
+    /** Returns the unit of cleaning. A step copies four times this much, and an idle store tolerates a quarter of it as dead space. */
     long smallStateBytes() {
         return smallStateBytes;
     }
 
     /**
-     * The size of a state that is cheap to rewrite. A step of a compaction copies four times as much, or a sixteenth of the state if that is more.
-     *
-     * @param value in bytes.
-     * @return this.
+     * Sets the size of a state that is cheap to rewrite. A compaction step copies four times this much, or a sixteenth of the state if that is more.
      */
     public SnapshotContext smallStateBytes(final long value) {
         smallStateBytes = value;
         return this;
     }
 
-    /** Whether the rate limit is lifted. */
+    /** Returns true while the rate limit is suspended. */
     boolean isUnthrottled() {
         return isUnthrottled;
     }
@@ -543,20 +377,14 @@ public final class SnapshotContext {
         isUnthrottled = value;
     }
 
-    /**
-     * Up to which size a state is read at once when it is restored into a {@link PageCache}.
-     *
-     * @return in bytes.
-     */
+    /** Returns the size up to which a restore loads the whole state into the {@link PageCache} immediately. */
     public long preloadBytes() {
         return preloadBytes;
     }
 
     /**
-     * Up to which size a state is read at once when it is restored into a {@link PageCache} with room for it; 16 MiB by default.
-     *
-     * @param value in bytes; {@link Long#MAX_VALUE} also fills the cache with a part of a state that does not fit.
-     * @return this.
+     * Sets the size up to which a restore loads the whole state into the {@link PageCache} immediately, if it fits. The default is 16 MiB.
+     * {@link Long#MAX_VALUE} also fills the cache with part of a state that does not fit.
      */
     public SnapshotContext preloadBytes(final long value) {
         preloadBytes = value;
@@ -564,11 +392,10 @@ public final class SnapshotContext {
     }
 
     /**
-     * The sizes that decide whether page files are written past the system's page cache. By default they never are.
+     * Sets the memory sizes that decide whether page files bypass the OS page cache. By default they never do.
      *
-     * @param totalBytes memory of the process or machine.
-     * @param stateBytes the part of it that the state's {@link PageCache} may take.
-     * @return this.
+     * @param totalBytes the memory available to the process.
+     * @param stateBytes how much of that memory the state's {@link PageCache} may use.
      */
     public SnapshotContext memory(final long totalBytes, final long stateBytes) {
         memoryBytes = totalBytes;
@@ -588,7 +415,10 @@ public final class SnapshotContext {
         budget = value;
     }
 
-    /** How much is written between two fsyncs: {@link #forceBytes()}, less beside a log, more while the rate limit is lifted. */
+    /**
+     * Returns the bytes written between two fsyncs: {@link #forceBytes()}, reduced if a log shares the disk, or raised while the rate limit is
+     * suspended.
+     */
     long syncIntervalBytes() {
         if (isUnthrottled) {
             return Math.max(forceBytes, budget == null ? UNTHROTTLED_SYNC_BYTES_ALONE : UNTHROTTLED_SYNC_BYTES);

@@ -22,22 +22,25 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Copies a snapshot, with what it is built on, from one directory to another. The source may belong to a node that runs: nothing is changed there,
- * and retention cannot take away what is being read, because all files are open before the first byte is copied. What the target has already is
- * verified, and copied again only if it is damaged.
+ * Copies a snapshot and its chain from one directory to another. The source may belong to a running node: it is only read, and all files are opened
+ * before the copy starts, so retention cannot delete them midway. Snapshots that the target already has are verified, and copied again only if
+ * damaged.
  *
- * <p>Crash argument: each snapshot is received as one from another member is ({@link SnapshotInstaller}): every byte is checked against the manifest
- * and forced before it gets its name. What it is built on comes first, so each snapshot in the target is restorable or marked as a part.
- * What a crash left is removed by the next copy.
+ * <p>Crash safety: each snapshot goes through a {@link SnapshotInstaller}, which checks every byte against the manifest and fsyncs it before the
+ * final rename. Bases are copied first, so every snapshot in the target is either restorable or marked as a base of a newer one. The next copy
+ * deletes crash leftovers.
  *
- * <p>One thread; nobody else writes the target.
+ * <p>Not thread-safe. Nothing else may write to the target.
  */
 public final class SnapshotCopy {
     private static final int CHUNK_BYTES = 256 << 10;
     private static final long FORCE_BYTES = 1 << 20;
-    /** A node publishes seldom and removes one snapshot for each, so that a chain that vanishes twice in a row is unlikely already. */
+    /**
+     * How often to retry if the source deletes a snapshot while it is being opened. Nodes delete snapshots rarely, so even a second retry is
+     * unlikely.
+     */
     private static final int ATTEMPTS = 10;
-    /** What a target may hold besides snapshots and hidden files: the rest of a backup, and what a new file system has. */
+    /** Names allowed in the target besides snapshots and hidden files: the other files of a backup, and those of an empty file system. */
     private static final Set<String> OTHER_NAMES = Set.of(MappedStorageIo.LOCK_FILE_NAME, "backup.info", "backup.info.tmp", "log", "lost+found");
 
     private final StorageIo sourceIo;
@@ -51,23 +54,20 @@ public final class SnapshotCopy {
     private int retain;
 
     /**
-     * Nothing happens yet.
+     * Prepares a copy within one file system interface; {@link #run} performs it.
      *
-     * @param io     where both are.
-     * @param source snapshot directory of a node, or a target of before.
-     * @param target made if it is missing.
+     * @param source a node's snapshot directory, or the target of an earlier copy.
+     * @param target the destination, which is created if it is missing.
      */
     public SnapshotCopy(final StorageIo io, final Path source, final Path target) {
         this(io, source, io, target);
     }
 
     /**
-     * From one file system to another.
+     * Prepares a copy from {@code sourceIo}, which is only read, to {@code io}.
      *
-     * @param sourceIo where the source is; it is only read.
-     * @param source   snapshot directory of a node, or a target of before.
-     * @param io       where the target is.
-     * @param target   made if it is missing.
+     * @param source a node's snapshot directory, or the target of an earlier copy.
+     * @param target the destination, which is created if it is missing.
      */
     public SnapshotCopy(final StorageIo sourceIo, final Path source, final StorageIo io, final Path target) {
         this.sourceIo = sourceIo;
@@ -78,68 +78,44 @@ public final class SnapshotCopy {
     }
 
     /**
-     * Spares the disk and the processor for a node that runs. With a limit, a force of the node's log waits for little: each piece is forced by
-     * itself where the target can share its device, and old copies are freed piece by piece.
-     *
-     * @param bytesPerSecond that are read; 0 for no limit.
-     * @return this.
+     * Limits the read rate to protect a running node; 0 means unlimited. A limited copy also keeps the node's log fsyncs short: it fsyncs each chunk
+     * if the target may share the log's device, and deletes old copies gradually.
      */
     public SnapshotCopy rateBytesPerSecond(final long bytesPerSecond) {
         return throttle(new CopyThrottle(bytesPerSecond, null, target));
     }
 
-    /**
-     * As {@link #rateBytesPerSecond}, with a limit that other work shares.
-     *
-     * @param value told of every piece.
-     * @return this.
-     */
+    /** Like {@link #rateBytesPerSecond}, but with a throttle that other work can share. */
     public SnapshotCopy throttle(final CopyThrottle value) {
         throttle = value;
         isGentle = value.isLimited();
         return this;
     }
 
-    /**
-     * Removes older snapshots from the target once the copy is there.
-     *
-     * @param count of states to keep, at least 2; 0 to keep all. What the kept ones are built on stays with them.
-     * @return this.
-     */
+    /** Sets how many snapshots the target keeps, with their chains, after the copy: at least 2, or 0 to keep all. */
     public SnapshotCopy retain(final int count) {
         retain = count;
         return this;
     }
 
-    /**
-     * Somebody watches.
-     *
-     * @param value told of every piece.
-     * @return this.
-     */
+    /** Sets a listener that is called after each copied or verified chunk. */
     public SnapshotCopy progress(final Progress value) {
         progress = value;
         return this;
     }
 
-    /**
-     * Lets the owner of the target take part.
-     *
-     * @param value called during {@link #run}.
-     * @return this.
-     */
+    /** Sets callbacks through which the owner of the target directory can veto the copy and protect snapshots during {@link #run}. */
     public SnapshotCopy target(final Target value) {
         owner = value;
         return this;
     }
 
     /**
-     * Copies.
+     * Copies the named snapshot, or the newest one if {@code name} is null.
      *
-     * @param name of the snapshot; null for the newest.
-     * @return what the target has now, and how much of it had to be copied.
-     * @throws SnapshotException if there is no such snapshot, it is damaged, or the target belongs to another node.
-     * @throws StorageException  if the disk refuses; the target is as whole as it was before.
+     * @return the snapshot now in the target, and how many bytes had to be copied.
+     * @throws SnapshotException if the snapshot is missing or damaged, or the target belongs to another node.
+     * @throws StorageException if an I/O operation fails. Snapshots that were intact in the target remain intact.
      */
     public Result run(final String name) {
         for (int i = 1; ; i++) {
@@ -158,18 +134,16 @@ public final class SnapshotCopy {
     }
 
     /**
-     * Looks for a snapshot in the source, and changes nothing.
+     * Returns the snapshot that {@link #run} would copy now, without changing anything. A null name selects the newest.
      *
-     * @param name of the snapshot; null for the newest.
-     * @return what {@link #run} would copy now.
-     * @throws SnapshotException if there is none.
+     * @throws SnapshotException if there is no such snapshot.
      */
     public SnapshotManifest find(final String name) {
         final List<SnapshotManifest> chain = chain(name);
         return chain.get(chain.size() - 1);
     }
 
-    /** A snapshot and all that it is built on, the oldest first. */
+    /** Returns a snapshot and its bases, oldest first. */
     private List<SnapshotManifest> chain(final String name) {
         final SnapshotCatalog catalog = new SnapshotCatalog();
         final CatalogReader reader = new CatalogReader(new SnapshotContext().dir(source).storageIo(sourceIo), catalog);
@@ -232,7 +206,7 @@ public final class SnapshotCopy {
                     copiedBytes += element.manifest.lengthBytes();
                 }
             }
-            // These leases last as long as the store.
+            // The leases exempt protected snapshots from retention until the store is closed.
             store.list().stream().filter(owner::isProtected).forEach(store::lease);
             while (retain > 0 && store.doWork(System.nanoTime()) > 0) {
                 throttle.checkInterrupt();
@@ -242,7 +216,7 @@ public final class SnapshotCopy {
         }
     }
 
-    /** Frees the names of snapshots whose manifest is damaged or whose base is gone. */
+    /** Quarantines the target's snapshots that have a damaged manifest or a missing base, so that their names can be reused. */
     private void setAsideUnreadable(final SnapshotStore store) {
         final SnapshotDirectory directory = new SnapshotDirectory(io, io::delete, target);
         for (final SnapshotFinding finding : store.findings()) {
@@ -254,7 +228,10 @@ public final class SnapshotCopy {
         }
     }
 
-    /** The target's newest snapshot if it has the same state, as a compacted chain or another member's snapshot does, and is intact; else null. */
+    /**
+     * Returns the target's newest snapshot if it is intact and has the same log index as {@code top}, otherwise null. A compacted chain or another
+     * member's snapshot can hold the same state under a different name.
+     */
     private SnapshotManifest intactCopyOf(final SnapshotManifest top, final SnapshotStore store, final Set<String> intact) {
         while (store.newest().isPresent() && store.newestIndex() == top.index()) {
             final SnapshotCatalog catalog = new SnapshotCatalog();
@@ -266,7 +243,9 @@ public final class SnapshotCopy {
         return null;
     }
 
-    /** Reads every byte. What fails is read once more by the store, which sets it aside with all that is built on it. */
+    /**
+     * Verifies every byte of a snapshot in the target. On failure the store checks it again, and quarantines it with its dependants if it is damaged.
+     */
     private boolean verify(final SnapshotManifest manifest, final SnapshotStore store, final Set<String> intact) {
         final MutableLong readBytes = new MutableLong();
         final ReadPace pace = bytes -> {
@@ -322,67 +301,46 @@ public final class SnapshotCopy {
         }
     }
 
-    /** The owner of a target directory, which may keep more there than snapshots. */
+    /** Callbacks for the owner of a target directory, which may hold other data besides snapshots. */
     public interface Target {
         /**
-         * Called when the source's files are open and no snapshot of the target has been changed. Throws to refuse the copy.
+         * Called after the source files are open and before any snapshot in the target changes. Throw an exception to reject the copy.
          *
-         * @param incoming the snapshot to be copied, last, and what it is built on.
+         * @param incoming the chain to be copied, oldest first.
          */
         void prepare(List<SnapshotManifest> incoming);
 
-        /**
-         * Exempts snapshots from retention.
-         *
-         * @param manifest of a snapshot in the target.
-         * @return whether it must be kept.
-         */
+        /** Returns true if a snapshot in the target must be exempt from retention. */
         default boolean isProtected(final SnapshotManifest manifest) {
             return false;
         }
 
-        /**
-         * A damaged snapshot of the target was set aside.
-         *
-         * @param what was found.
-         */
+        /** Called with a description of the damage after a snapshot in the target has been quarantined. */
         default void onDamaged(final String what) {
         }
     }
 
-    /** Told of what is done. */
+    /** Receives progress reports from a copy. */
     @FunctionalInterface
     public interface Progress {
-        /**
-         * Another piece was copied.
-         *
-         * @param name        of the snapshot it is of.
-         * @param copiedBytes of that snapshot so far.
-         * @param allBytes    of that snapshot.
-         */
+        /** Called after each chunk with the bytes of the named snapshot copied so far, and its total size. */
         void onCopied(String name, long copiedBytes, long allBytes);
 
-        /**
-         * Another piece of a snapshot that the target already has was verified.
-         *
-         * @param name          of the snapshot.
-         * @param verifiedBytes of it so far.
-         * @param allBytes      of it.
-         */
+        /** Called while verifying a snapshot that the target already has, with the bytes verified so far and its total size. */
         default void onVerified(final String name, final long verifiedBytes, final long allBytes) {
         }
     }
 
     /**
-     * What a copy came to.
+     * The outcome of a copy.
      *
-     * @param manifest    of the snapshot in the target: the one asked for, or one of the same state that was there.
-     * @param copiedBytes 0 where all was there.
+     * @param manifest the snapshot in the target: the requested one, or an existing one with the same state.
+     * @param copiedBytes the bytes copied; 0 if the target already had everything.
      */
     public record Result(SnapshotManifest manifest, long copiedBytes) {
     }
 
-    /** The files of a snapshot, in the order of its manifest. */
+    /** The open files of a source snapshot, in manifest order. */
     private record Source(SnapshotManifest manifest, List<StorageFile> files) implements AutoCloseable {
         @Override
         public void close() {
@@ -390,7 +348,7 @@ public final class SnapshotCopy {
         }
     }
 
-    /** Retention was faster. */
+    /** Thrown if the source node deleted a snapshot before all its files could be opened. */
     private static final class VanishedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

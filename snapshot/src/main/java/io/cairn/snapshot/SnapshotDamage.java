@@ -15,10 +15,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Damage and background failures of a {@link SnapshotStore}. Wrong bytes, a missing file and a lasting read error are damage. Any other error is
- * thrown as a {@link StorageException} and changes nothing.
+ * Handles damaged snapshots and reports the background failures of a {@link SnapshotStore}. Corrupt bytes, a missing file and a persistent read error
+ * count as damage. Any other error is thrown as a {@link StorageException} and changes nothing.
  *
- * <p>Owner: the thread of the store; the counts may be read by any thread.
+ * <p>Runs on the store's thread. Any thread may read the counters.
  */
 public final class SnapshotDamage {
     private final SnapshotContext context;
@@ -69,21 +69,21 @@ public final class SnapshotDamage {
     }
 
     /**
-     * Reports what no call of the store returns or throws.
+     * Sets the listeners for problems that the store's methods neither return nor throw.
      *
-     * @param onDamage told of damage that cleaning, a restore beside the state or {@link SnapshotStore#isWhole} has found.
-     * @param onError  told of failed compactions, removals and renames; at once of the last one so far.
+     * @param onDamage receives damage found by cleaning, {@link SnapshotStore#restore} or {@link SnapshotStore#isWhole}.
+     * @param onError receives failed compactions, deletions and renames, starting with the most recent failure before this call.
      */
     public void reportTo(final Consumer<SnapshotFinding> onDamage, final Consumer<String> onError) {
         shelf.reportTo(onDamage, onError);
     }
 
     /**
-     * Reads a page again that a page cache could not read.
+     * Rereads a page that the page cache failed to read, to distinguish damage from a transient error.
      *
-     * @param finding of {@link SnapshotStore#takeDamage}.
-     * @return true if its snapshot is damaged; false if the page is intact, or its snapshot was removed or never published.
-     * @throws StorageException if the page cannot be read now, for a reason that may pass.
+     * @param finding a result of {@link SnapshotStore#takeDamage}.
+     * @return true if the snapshot is damaged; false if the page is intact, or the snapshot was deleted or never published.
+     * @throws StorageException if the read fails with an error that may be transient.
      */
     public boolean isConfirmed(final SnapshotFinding finding) {
         final SnapshotManifest manifest = shelf.catalog.get(finding.snapshot());
@@ -100,13 +100,14 @@ public final class SnapshotDamage {
     }
 
     /**
-     * Takes back the snapshots that were set aside before this store was opened, if every byte of them verifies now. Call it before the first
-     * snapshot is written, and restore again if it returns any. One that cannot be read or renamed now stays where it is.
+     * Reinstates the snapshots that an earlier run quarantined, if they now verify completely. Call it before writing the first snapshot, and restore
+     * again if it returns any. A snapshot that cannot be read or renamed stays quarantined.
      *
-     * <p>Crash: a base is renamed durably before its increments, so each step leaves intact chains, and the next call does the rest.
+     * <p>Crash safety: each base is renamed durably before its incremental snapshots, so every step leaves complete chains and the next call
+     * continues.
      *
-     * @param fits whether a snapshot belongs to the owner's history. The owner has gone on without it, so it may not.
-     * @return their names, oldest first.
+     * @param fits tests whether a snapshot matches the caller's history, which may have diverged since the quarantine.
+     * @return the names of the reinstated snapshots, oldest first.
      */
     public List<String> takeBack(final Predicate<SnapshotManifest> fits) {
         final SnapshotCatalog trial = new SnapshotCatalog();
@@ -142,7 +143,8 @@ public final class SnapshotDamage {
     private void takeBack(final SnapshotManifest manifest) {
         final String name = manifest.name();
         if (shelf.catalog.chain(manifest) == null) {
-            // A crash before the snapshot that needs it is back must not make it look damaged again.
+            // Mark the snapshot as a base only, so that its incomplete chain does not look like damage if we crash before its dependant is
+            // reinstated.
             shelf.directory.markPart(name + SnapshotNames.DAMAGED);
             shelf.catalog.markReceivedPart(name);
         }
@@ -162,29 +164,17 @@ public final class SnapshotDamage {
         return findings.isEmpty() ? manifest : null;
     }
 
-    /**
-     * Snapshots that were found damaged since the store was opened, with those built on them. Any thread.
-     *
-     * @return a count.
-     */
+    /** Returns how many snapshots were found damaged since the store was opened, including their dependants. Thread-safe. */
     public long damagedCount() {
         return shelf.damagedCount();
     }
 
-    /**
-     * Steps of a compaction that have failed since the store was opened. Any thread.
-     *
-     * @return a count.
-     */
+    /** Returns how many compaction steps have failed since the store was opened. Thread-safe. */
     public long failedMergeCount() {
         return shelf.failedMergeCount();
     }
 
-    /**
-     * Removals of snapshots and of their files that have failed since the store was opened. Any thread.
-     *
-     * @return a count.
-     */
+    /** Returns how many deletions of snapshots or their files have failed since the store was opened. Thread-safe. */
     public long failedRemovalCount() {
         return shelf.failedRemovalCount();
     }

@@ -1,27 +1,18 @@
 package io.cairn.snapshot;
 
 /**
- * A snapshot could not be begun, written or read. The message says what, where, the value, and the way out. Never fatal for a running node: the log
- * is kept, the error counted, the snapshot tried again. When it comes from a restore the node must not start on that state.
+ * Thrown if a snapshot cannot be started, written or read. A running node survives it: the node keeps its log, counts the error and retries. If a
+ * restore throws it, the node must not start from that state.
  */
 public final class SnapshotException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * With a message for a person.
-     *
-     * @param message what, where, the value, the way out.
-     */
+    /** Creates an exception whose message tells the operator what failed and how to fix it. */
     public SnapshotException(final String message) {
         super(message);
     }
 
-    /**
-     * With a message for a person and what caused it.
-     *
-     * @param message what, where, the value, the way out.
-     * @param cause   what went wrong below.
-     */
+    /** Creates an exception with a message for the operator and the underlying cause. */
     public SnapshotException(final String message, final Throwable cause) {
         super(message, cause);
     }

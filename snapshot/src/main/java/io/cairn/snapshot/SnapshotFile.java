@@ -3,21 +3,21 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.format.StoredFile;
 
 /**
- * A file of a snapshot as its manifest names it.
+ * A file of a snapshot, as listed in the manifest.
  *
- * @param name        path below the snapshot's directory, with {@code /} between its parts.
- * @param lengthBytes exact length.
- * @param checksum    folded over the CRC32Cs of the file's blocks, in order: {@code c = CRC32C(c, block)} from 0. What a block is depends on
- *                    the file: see the format's page.
- * @param linked      true if the file is a hard link to one that existed before: it shares its sectors with other files.
+ * @param name the path relative to the snapshot's directory, with {@code /} as separator.
+ * @param lengthBytes the exact file length.
+ * @param checksum the CRC32Cs of the file's blocks, folded in order: {@code c = CRC32C(c, block)}, starting from 0. The blocks of each kind of file
+ *     are defined in {@code docs/formats/snapshot.md}.
+ * @param linked true if the file is a hard link to an existing file, and so shares its sectors.
  */
 public record SnapshotFile(String name, long lengthBytes, int checksum, boolean linked) {
-    /** What was written here and shares its sectors with no other file. */
+    /** Describes a file that this snapshot wrote itself and that shares no sectors with other files. */
     static SnapshotFile own(final StoredFile file) {
         return new SnapshotFile(file.name(), file.lengthBytes(), file.checksum(), false);
     }
 
-    /** What the file must be. */
+    /** Returns the name, length and checksum that the file on disk must match. */
     StoredFile stored() {
         return new StoredFile(name, lengthBytes, checksum);
     }

@@ -16,16 +16,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Receives a snapshot file by file in checksummed chunks, and publishes it like one that was written here. Made by {@link SnapshotStore#install} from
- * the sender's manifest, which says what files there are, how long they are and what their checksums must be; nothing that does not fit it is
- * published.
+ * Receives a snapshot in checksummed chunks and publishes it like a locally written one. {@link SnapshotStore#install} creates the installer from the
+ * sender's manifest. The snapshot is published only if all files match the lengths and checksums in that manifest.
  *
- * <p>The chunks of a file come in order of offset; one that was received before is ignored, so a sender that does not know how far it came asks
- * {@link #received} or sends again. What is received does not outlive the process: a restart begins anew.
+ * <p>The chunks of a file must arrive in offset order. Duplicates are ignored, so a sender that has lost its position can resend or ask
+ * {@link #received}. A partly received snapshot does not survive a restart.
  *
- * <p>Crash: as for every publication, a {@code .tmp} that the next open removes, or a whole snapshot (see {@link Publication}).
- *
- * <p>Owner: the Snapshotter.
+ * <p>A crash leaves either a complete snapshot or a {@code .tmp} directory, which the next open deletes (see {@link Publication}). Runs on the
+ * Snapshotter.
  */
 public final class SnapshotInstaller implements AutoCloseable {
     private final SnapshotContext context;
@@ -38,7 +36,7 @@ public final class SnapshotInstaller implements AutoCloseable {
     private final Map<String, Part> parts = new LinkedHashMap<>();
     private boolean ended;
 
-    /** @param isPart true if it is needed for a newer snapshot, and its own chain is incomplete here. */
+    /** @param isPart true if the snapshot is needed only as the base of a newer one, and its own chain is incomplete on this node. */
     SnapshotInstaller(
         final SnapshotContext context, final SnapshotManifest manifest, final boolean isPart, final ReadPace pace, final Listener listener) {
         this.isPart = isPart;
@@ -50,7 +48,7 @@ public final class SnapshotInstaller implements AutoCloseable {
         publication = new Publication(io, context.dir(), manifest.name());
     }
 
-    /** Makes the directory and the files. */
+    /** Creates the temporary directory and the empty files. */
     void open() {
         try {
             SnapshotBuild.checkSpace(context, manifest.lengthBytes());
@@ -68,36 +66,26 @@ public final class SnapshotInstaller implements AutoCloseable {
         }
     }
 
-    /**
-     * What is being received.
-     *
-     * @return the sender's manifest.
-     */
+    /** Returns the sender's manifest of the snapshot being received. */
     public SnapshotManifest manifest() {
         return manifest;
     }
 
-    /**
-     * How much of a file is here: where the next chunk belongs.
-     *
-     * @param name of a file of the manifest.
-     * @return bytes.
-     */
+    /** Returns how many bytes of the named file have been received, which is the position of the next chunk. */
     public long received(final String name) {
         return part(name).received;
     }
 
     /**
-     * Takes a chunk.
+     * Verifies and writes a chunk.
      *
-     * @param name     of a file of the manifest.
-     * @param position of the chunk in the file.
-     * @param chunk    outside the heap, with the bytes.
-     * @param offset   in it.
-     * @param length   of the chunk.
-     * @param crc      CRC32C of the chunk, computed by the sender.
-     * @return false if the chunk is damaged, or leaves a gap: send again from {@link #received}.
-     * @throws SnapshotException if it does not fit the manifest, or the disk failed; the installation is over then and nothing is left.
+     * @param name the name of a file in the manifest.
+     * @param position the chunk's position in that file.
+     * @param chunk an off-heap buffer that holds {@code length} bytes at {@code offset}.
+     * @param crc the chunk's CRC32C, computed by the sender.
+     * @return false if the chunk is corrupt or would leave a gap; resend from {@link #received}.
+     * @throws SnapshotException if the chunk does not fit the manifest or the write fails. The installation is then cancelled and its files are
+     *     deleted.
      */
     public boolean onChunk(
         final String name, final long position, final DirectBuffer chunk, final int offset, final int length, final int crc) {
@@ -105,14 +93,9 @@ public final class SnapshotInstaller implements AutoCloseable {
     }
 
     /**
-     * As {@link #onChunk(String, long, DirectBuffer, int, int, int)}, for a chunk whose checksum the caller has compared.
+     * Like {@link #onChunk(String, long, DirectBuffer, int, int, int)}, for a chunk whose checksum the caller has already verified.
      *
-     * @param name     of a file of the manifest.
-     * @param position of the chunk in the file.
-     * @param chunk    outside the heap, with the bytes.
-     * @param offset   in it.
-     * @param length   of the chunk.
-     * @return false if the chunk leaves a gap.
+     * @return false if the chunk would leave a gap.
      */
     public boolean onChunk(final String name, final long position, final DirectBuffer chunk, final int offset, final int length) {
         final Part part = part(name);
@@ -142,10 +125,9 @@ public final class SnapshotInstaller implements AutoCloseable {
     }
 
     /**
-     * Everything is here: forces, checks every byte against the manifest, and publishes.
+     * Fsyncs the received files, verifies every byte against the manifest, and publishes the snapshot.
      *
-     * @return the manifest, now one of the store's.
-     * @throws SnapshotException if something is missing or damaged, or the disk failed; nothing is left then.
+     * @throws SnapshotException if data is missing or corrupt, or an I/O operation fails. The received files are then deleted.
      */
     public SnapshotManifest complete() {
         try {
@@ -177,7 +159,7 @@ public final class SnapshotInstaller implements AutoCloseable {
         return manifest;
     }
 
-    /** Gives up and removes what was received; harmless when it is over. */
+    /** Aborts the installation and deletes the received files. Does nothing if it has already ended. */
     public void cancel() {
         if (!ended) {
             ended = true;
@@ -189,7 +171,7 @@ public final class SnapshotInstaller implements AutoCloseable {
         }
     }
 
-    /** The same as {@link #cancel()}. */
+    /** Calls {@link #cancel()}. */
     @Override
     public void close() {
         cancel();
@@ -203,9 +185,9 @@ public final class SnapshotInstaller implements AutoCloseable {
         return part;
     }
 
-    /** Hears of the end; does not throw. */
+    /** Notifies the store that an installation has ended. Implementations must not throw. */
     interface Listener {
-        /** Published, or given up: null. */
+        /** @param manifest the published snapshot, or null if the installation was cancelled. */
         void onInstalled(SnapshotManifest manifest);
     }
 

@@ -6,10 +6,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A snapshot with what it is built on, kept from retention while its files are read. Damage is not kept out: a file that was set aside meanwhile can
- * no longer be read under its name.
- *
- * <p>Owner: the Snapshotter.
+ * Protects a snapshot and its chain from retention while their files are being read. A leased snapshot that turns out to be damaged is still
+ * quarantined, and its paths then become invalid. Runs on the Snapshotter.
  */
 public final class SnapshotLease implements AutoCloseable {
     private final Path dir;
@@ -28,46 +26,27 @@ public final class SnapshotLease implements AutoCloseable {
         manifests.forEach(manifest -> leased.add(manifest.name()));
     }
 
-    /**
-     * What is leased.
-     *
-     * @return the oldest first, each followed by what is built on it.
-     */
+    /** Returns the leased chain, oldest snapshot first. */
     public List<SnapshotManifest> manifests() {
         return manifests;
     }
 
-    /**
-     * What all of it leads to.
-     *
-     * @return the last of {@link #manifests()}.
-     */
+    /** Returns the newest snapshot of the leased chain. */
     public SnapshotManifest top() {
         return manifests.get(manifests.size() - 1);
     }
 
-    /**
-     * Where a file lies.
-     *
-     * @param manifest of {@link #manifests()}.
-     * @param file     of that manifest.
-     * @return its path.
-     */
+    /** Returns the path of a file of one of the leased snapshots. */
     public Path path(final SnapshotManifest manifest, final SnapshotFile file) {
         return dir.resolve(manifest.name()).resolve(file.name());
     }
 
-    /**
-     * The manifest as it is sent and stored.
-     *
-     * @param manifest of {@link #manifests()}.
-     * @return its bytes.
-     */
+    /** Returns the encoded form of a leased manifest, as it is stored and sent to peers. */
     public byte[] text(final SnapshotManifest manifest) {
         return ManifestText.render(manifest);
     }
 
-    /** Lets retention have them; harmless when it is over. */
+    /** Releases the lease, so that retention may delete the snapshots. Idempotent. */
     @Override
     public void close() {
         if (!closed) {

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a published snapshot is: the last included index and term, the configuration at that index, the version of the pages, and every file with
- * its length and checksum. Immutable. Stored as text (see {@link ManifestText}) that a person can read and that carries its own checksum.
+ * Describes a published snapshot: the last included index and term, the cluster configuration at that index, the page version, and every file with
+ * its length and checksum. Immutable. It is stored as readable text with its own checksum (see {@link ManifestText}).
  */
 public final class SnapshotManifest {
     /** The newest snapshot format that this program reads and writes; see {@link #formatVersion()}. */
     public static final int FORMAT_VERSION = SnapshotLayout.FORMAT_VERSION;
-    /** Name of the manifest in a snapshot's directory. */
+    /** The manifest's file name within a snapshot directory. */
     public static final String FILE_NAME = SnapshotLayout.MANIFEST_NAME;
 
     private final int formatVersion;
@@ -57,178 +57,107 @@ public final class SnapshotManifest {
         layout = new SnapshotLayout(SnapshotNames.of(index, term, createdMs), builder.header(), files.stream().map(SnapshotFile::stored).toList());
     }
 
-    /**
-     * Directory name: {@code <index>-<term>-<created>}, each in decimal with leading zeros so that names sort by index.
-     *
-     * @return the name.
-     */
+    /** Returns the directory name, {@code <index>-<term>-<created>}. The numbers are zero-padded decimals, so names sort by index. */
     public String name() {
         return layout.name();
     }
 
-    /**
-     * The format of this snapshot. Format 1 holds only pages of format 1.
-     *
-     * @return 1 to {@link #FORMAT_VERSION}.
-     */
+    /** Returns the snapshot's format, from 1 to {@link #FORMAT_VERSION}. Snapshot format 1 can hold only pages of page format 1. */
     public int formatVersion() {
         return formatVersion;
     }
 
-    /**
-     * Last included index.
-     *
-     * @return ≥ 1.
-     */
+    /** Returns the index of the last included log entry, which is at least 1. */
     public long index() {
         return index;
     }
 
-    /**
-     * Term of the last included entry.
-     *
-     * @return ≥ 0.
-     */
+    /** Returns the term of the last included log entry. */
     public long term() {
         return term;
     }
 
-    /**
-     * Log time of the last included entry: the next entry's is not below it.
-     *
-     * @return ms.
-     */
+    /** Returns the timestamp of the last included log entry. Later entries never have a lower one. */
     public long timestampMs() {
         return timestampMs;
     }
 
-    /**
-     * Wall clock when the snapshot was begun; makes the name unique where one index was snapshotted twice.
-     *
-     * @return ms since 1970.
-     */
+    /** Returns the wall-clock time at which the snapshot was started, in epoch milliseconds. It distinguishes snapshots of the same index. */
     public long createdMs() {
         return createdMs;
     }
 
-    /**
-     * The log's chain value at {@link #index()}: proves that a log belongs to this snapshot.
-     *
-     * @return CRC32C chain.
-     */
+    /** Returns the log's chained CRC32C at {@link #index()}, which shows whether a log continues this snapshot. */
     public int walChain() {
         return walChain;
     }
 
-    /**
-     * Which cluster (or single node) this is a state of.
-     *
-     * @return the id.
-     */
+    /** Returns the id of the cluster or single node that the state belongs to. */
     public long clusterId() {
         return clusterId;
     }
 
-    /**
-     * Name of the state machine that made the state.
-     *
-     * @return letters, digits, {@code . _ -}.
-     */
+    /** Returns the name of the state machine that produced the state. */
     public String machineName() {
         return machineName;
     }
 
-    /**
-     * Version of that machine's state.
-     *
-     * @return the version.
-     */
+    /** Returns the version of the state machine's data. */
     public int machineVersion() {
         return machineVersion;
     }
 
-    /**
-     * Membership and configuration as of {@link #index()}, as bytes of the engine.
-     *
-     * @return a copy.
-     */
+    /** Returns a copy of the cluster configuration as of {@link #index()}, in the engine's encoding. */
     public byte[] configuration() {
         return configuration.clone();
     }
 
-    /**
-     * The pages this state consists of.
-     *
-     * @return never null.
-     */
+    /** Returns the root, epoch and page counts of the stored state; never null. */
     public PageImage pages() {
         return pages;
     }
 
-    /**
-     * What an incremental snapshot is relative to.
-     *
-     * @return empty for a full one.
-     */
+    /** Returns the base of an incremental snapshot, or empty for a full snapshot. */
     public Optional<SnapshotBase> base() {
         return Optional.ofNullable(base);
     }
 
-    /** The snapshot whose chain was merged into this one, or null. It has the same pages, so what was built on it may use this one as its base. */
+    /**
+     * Returns the snapshot whose chain was merged into this one, or null. Both hold the same pages, so its dependants may use this one as their base.
+     */
     SnapshotBase replaced() {
         return replaced;
     }
 
     /**
-     * Where the chain ends. Nothing older is needed to restore this snapshot.
-     *
-     * @return the name of a directory; null if this is a full snapshot, or if the chain goes down to a full one as before format 3.
+     * Returns the name of the oldest snapshot needed to restore this one. Returns null for a full snapshot, and before format 3, whose chains always
+     * end at a full snapshot.
      */
     public String oldest() {
         return oldest;
     }
 
-    /**
-     * The size of the state as it is stored, after compression.
-     *
-     * @return bytes that the live pages take in the files of the chain.
-     */
+    /** Returns the compressed size of the live pages in all files of the chain. */
     public long liveStoredBytes() {
         return layout.header().hasRecords() ? liveRecordBytes : liveBytes();
     }
 
-    /**
-     * The size of the state in memory.
-     *
-     * @return bytes of the live pages, wherever in the chain they are stored.
-     */
+    /** Returns the uncompressed size of the live pages, wherever in the chain they are stored. */
     public long liveBytes() {
         return (long)pages.livePages() * pages.pageSize();
     }
 
-    /**
-     * True if some live pages are stored in older snapshots.
-     *
-     * @return true if incremental.
-     */
+    /** Returns true if some live pages are stored in older snapshots. */
     public boolean isIncremental() {
         return base != null;
     }
 
-    /**
-     * All files but the manifest.
-     *
-     * @return in the order of the manifest.
-     */
+    /** Returns the snapshot's files in manifest order, excluding the manifest itself. */
     public List<SnapshotFile> files() {
         return files;
     }
 
-    /**
-     * Sum of the files' lengths (holes included), without the manifest and without the base.
-     *
-     * @return bytes.
-     */
+    /** Returns the total length of this snapshot's files, including sparse holes but excluding the manifest and any base. */
     public long lengthBytes() {
         long sum = 0;
         for (final SnapshotFile file : files) {
@@ -238,9 +167,7 @@ public final class SnapshotManifest {
     }
 
     /**
-     * What the snapshot takes on disk: as {@link #lengthBytes}, without the holes that a full one of format 1 has where pages are free.
-     *
-     * @return bytes.
+     * Returns the disk space that the snapshot uses: {@link #lengthBytes} minus the sparse holes that a full snapshot of format 1 has for free pages.
      */
     public long storedBytes() {
         final long holes = layout.header().isDense() ? 0 :
@@ -248,7 +175,7 @@ public final class SnapshotManifest {
         return lengthBytes() - holes;
     }
 
-    /** Bytes of page records and machine files, without headers and indexes. */
+    /** Returns the size of the page records and state machine files, excluding headers and indexes. */
     long contentBytes() {
         final long pageBytes = layout.header().hasRecords() ? lengthBytes(PageFile.FILE_NAME) - PageFile.HEADER_LENGTH :
             (long)pages.storedPages() * pages.pageSize();
@@ -267,7 +194,7 @@ public final class SnapshotManifest {
         return sum;
     }
 
-    /** What the files must be. */
+    /** Returns the header and file list that the files on disk must match. */
     SnapshotLayout layout() {
         return layout;
     }
@@ -278,29 +205,28 @@ public final class SnapshotManifest {
     }
 
     /**
-     * The version of the pages in a snapshot.
+     * Identifies the version of the state that a snapshot holds.
      *
-     * @param epoch       epoch of the frozen root.
-     * @param catalogRoot page id of the catalog's root.
-     * @param pageSize    bytes.
-     * @param pageCount   page ids are below this.
-     * @param livePages   pages reachable from the root.
-     * @param storedPages pages in this snapshot's own file: all live ones when full.
+     * @param epoch the epoch of the frozen root.
+     * @param catalogRoot the page id of the table catalog's root.
+     * @param pageSize the page size in bytes.
+     * @param pageCount the exclusive upper bound of the page ids.
+     * @param livePages the number of pages reachable from the root.
+     * @param storedPages the number of pages in this snapshot's own file, which equals {@code livePages} in a full snapshot.
      */
     public record PageImage(long epoch, int catalogRoot, int pageSize, int pageCount, int livePages, int storedPages) {
     }
 
     /**
-     * What an incremental snapshot is relative to.
+     * Identifies the base of an incremental snapshot.
      *
-     * @param name             directory name of the base.
-     * @param epoch            the base's epoch: pages of a newer one are stored.
-     * @param manifestChecksum the checksum in the base's manifest: the same name with other content is another snapshot.
+     * @param name the base's directory name.
+     * @param epoch the base's epoch. The incremental snapshot stores the pages of later epochs.
+     * @param manifestChecksum the checksum of the base's manifest, which distinguishes snapshots that have the same name but different content.
      */
     public record SnapshotBase(String name, long epoch, int manifestChecksum) {
     }
 
-    /** Collects a manifest's values. */
     static final class Builder {
         int formatVersion = FORMAT_VERSION;
         long index;
@@ -319,7 +245,7 @@ public final class SnapshotManifest {
         long liveRecordBytes;
         List<SnapshotFile> files = List.of();
 
-        /** What the page files begin with; pages and base must be known. */
+        /** Returns the header of the page files. The page image and the base must be set first. */
         PageHeader header() {
             return new PageHeader(
                 formatVersion, index, term, createdMs, pages.epoch(), pages.catalogRoot(), pages.pageSize(), pages.pageCount(), pages.livePages(),

@@ -8,40 +8,37 @@ import io.cairn.snapshot.plan.Reason;
 import io.cairn.snapshot.plan.SnapshotHistory;
 
 /**
- * Decides when the next snapshot is due: entries, log bytes, log bytes relative to the last snapshot's size, time, or on demand, whichever comes
- * first. A value of 0 switches a trigger off.
+ * Decides when the next snapshot is due. The triggers are entry count, log bytes, log bytes relative to the last snapshot's size, elapsed time, and
+ * an explicit request. A value of 0 disables a trigger.
  *
- * <p>Pure: it is fed with positions and times and keeps no clock. A snapshot that failed is tried again after a back-off that doubles from
- * {@code backOffMinNs} to {@code backOffMaxNs}; only a demand made after the failure cuts that short. While a snapshot is in progress nothing is
- * due.
+ * <p>The caller supplies all positions and times. A failed snapshot is retried after a backoff that doubles from {@code backOffMinNs} to
+ * {@code backOffMaxNs}; only a request made after the failure skips it. No trigger fires while a snapshot is in progress.
  *
- * <p>Log bytes are a monotone position (bytes ever appended), not the size of a directory, so that releasing log does not move the trigger.
+ * <p>Log bytes count all bytes ever appended, so compacting the log does not affect the triggers. Not thread-safe.
  *
- * <p>Owner: the thread that drives the Snapshotter. Not thread safe.
- *
- * @deprecated the engine also plans for the replay time and the free space. This is a view of its planner that knows only the triggers.
+ * @deprecated the engine's planner also considers replay time and free disk space. This class exposes only its basic triggers.
  */
 @Deprecated
 public final class SnapshotPolicy {
-    /** What made a snapshot due. */
+    /** The reason why a snapshot is due. */
     public enum Trigger {
-        /** Nothing did. */
+        /** No snapshot is due. */
         NONE,
-        /** As many entries as configured were applied since the last one. */
+        /** The configured number of entries has been applied since the last snapshot. */
         ENTRIES,
-        /** As many log bytes as configured were written since the last one. */
+        /** The configured number of log bytes has been written since the last snapshot. */
         BYTES,
-        /** The log since the last one has grown to the configured multiple of its size. */
+        /** The log since the last snapshot has reached the configured multiple of that snapshot's size. */
         RATIO,
-        /** The last one is as old as configured, and something was applied since. */
+        /** The last snapshot has reached the configured age, and entries have been applied since. */
         TIME,
-        /** The log's disk is full, and a snapshot lets some of the log go. */
+        /** The log's disk is full, and a snapshot would allow the log to be compacted. */
         LOG_FULL,
-        /** Somebody asked for it. */
+        /** A snapshot was explicitly requested. */
         ON_DEMAND,
-        /** Changed pages fill their share of the cache. */
+        /** Dirty pages have filled their share of the page cache. */
         DIRTY,
-        /** The log since the last one would take too long to replay, or the node is idle and has time to shorten it. */
+        /** Replaying the log since the last snapshot would take too long, or the node is idle and can shorten the replay. */
         REPLAY
     }
 
@@ -51,11 +48,10 @@ public final class SnapshotPolicy {
     private final Plan plan = new Plan();
 
     /**
-     * A policy; the settings are validated here, once.
+     * Validates the settings and creates a policy.
      *
-     * @param settings what triggers.
-     * @param nowNs    monotonic time; the time trigger counts from here until the first snapshot, {@link #restored} or {@link #countsSince}.
-     * @throws IllegalArgumentException naming the value that is wrong.
+     * @param nowNs the monotonic time from which the time trigger counts, until the first snapshot, {@link #restored} or {@link #countsSince}.
+     * @throws IllegalArgumentException if a setting is invalid.
      */
     public SnapshotPolicy(final Settings settings, final long nowNs) {
         limits = new PlanLimits(
@@ -69,12 +65,11 @@ public final class SnapshotPolicy {
     }
 
     /**
-     * The state was restored from a snapshot (or is empty: index 0).
+     * Records that the state was restored from a snapshot.
      *
-     * @param index         last included index.
-     * @param logBytes      the log position to count from.
-     * @param snapshotBytes size of that snapshot and its chain, 0 when there is none.
-     * @param nowNs         monotonic time.
+     * @param index the last included index, or 0 for an empty state.
+     * @param logBytes the log position from which the byte triggers count.
+     * @param snapshotBytes the size of the snapshot and its chain, or 0 if there is none.
      */
     public void restored(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
         history.restored(index, logBytes, snapshotBytes, nowNs);
@@ -82,71 +77,58 @@ public final class SnapshotPolicy {
     }
 
     /**
-     * The time trigger counts from before this start, or a node that restarts more often than the interval would never take a snapshot. The wall
-     * clock may have been set meanwhile: what seems to be of the future, or older than the interval, is due, which is one snapshot too many at worst,
-     * since that one is dated anew.
+     * Backdates the time trigger to before this start. Otherwise a node that restarts more often than the interval would never take a snapshot. If
+     * the wall clock was changed and {@code sinceMs} is in the future or older than the interval, a snapshot is due at once, which costs at most one
+     * extra snapshot.
      *
-     * @param sinceMs wall clock when the last snapshot was taken, or the log begun where there is none.
-     * @param epochMs wall clock.
-     * @param nowNs   monotonic time.
+     * @param sinceMs the wall-clock time of the last snapshot, or of the start of the log if there is none.
+     * @param epochMs the current wall-clock time.
+     * @param nowNs the current monotonic time.
      */
     public void countsSince(final long sinceMs, final long epochMs, final long nowNs) {
         history.countsSince(sinceMs, epochMs, limits.intervalNs(), nowNs);
     }
 
     /**
-     * Which snapshot is the newest now: one that was found damaged no longer counts, and neither do the entries it saved.
-     *
-     * @param index last included index of the newest snapshot, 0 when there is none.
+     * Sets the index of the newest snapshot, or 0 if there is none. If a snapshot was found damaged, the entries that it covered count towards the
+     * triggers again.
      */
     public void newest(final long index) {
         history.newest(index);
     }
 
-    /**
-     * Has the log no room left, so that a snapshot is due which lets some of it go?
-     *
-     * @param value counts until it is said otherwise.
-     */
+    /** Sets whether the log is out of space, which makes a snapshot due so that the log can be compacted. */
     public void logFull(final boolean value) {
         now.isLogFull = value;
     }
 
-    /**
-     * Do changed pages fill their share of the cache?
-     *
-     * @param value counts until it is set again.
-     */
+    /** Sets whether dirty pages have filled their share of the page cache, which makes a snapshot due. */
     public void dirty(final boolean value) {
         now.isCacheDirty = value;
     }
 
-    /** Asks for a snapshot to shorten the replay. Unlike a demand it respects the back-off, and a snapshot in progress satisfies it. */
+    /**
+     * Requests a snapshot to shorten the replay. Unlike {@link #demand()}, it respects the backoff and is satisfied by a snapshot already in
+     * progress.
+     */
     public void shortenReplay() {
         now.isFailing = true;
     }
 
-    /**
-     * Do changed pages fill their share of the cache?
-     *
-     * @return what {@link #dirty(boolean)} was told last.
-     */
+    /** Returns the value last passed to {@link #dirty(boolean)}. */
     public boolean isDirty() {
         return now.isCacheDirty;
     }
 
-    /** Asks for a snapshot as soon as none is in progress; it is forgotten when nothing was applied since the last one. */
+    /** Requests a snapshot as soon as none is in progress. The request is dropped if nothing was applied since the last snapshot. */
     public void demand() {
         history.demand();
     }
 
     /**
-     * Is a snapshot due?
+     * Returns the first trigger that fires, or {@link Trigger#NONE} if no snapshot is due.
      *
-     * @param appliedIndex highest index in the state.
-     * @param logBytes     bytes ever appended to the log.
-     * @param nowNs        monotonic time.
-     * @return the first trigger that fires, or {@link Trigger#NONE}.
+     * @param logBytes the total bytes ever appended to the log.
      */
     public Trigger evaluate(final long appliedIndex, final long logBytes, final long nowNs) {
         history.measure(appliedIndex, logBytes, nowNs, now);
@@ -157,43 +139,34 @@ public final class SnapshotPolicy {
         return plan.reason == Reason.RETRY ? Trigger.REPLAY : Trigger.valueOf(plan.reason.name());
     }
 
-    /** A snapshot has begun: nothing is due until it is published, failed or cancelled. A demand made so far is served by it. */
+    /** Records that a snapshot has started, which satisfies all requests so far. No trigger fires until it is published, fails or is cancelled. */
     public void begun() {
         history.begun();
     }
 
     /**
-     * A snapshot was published.
+     * Records that a snapshot was published.
      *
-     * @param index         its last included index.
-     * @param logBytes      the log position when its root was frozen.
-     * @param snapshotBytes size of what restoring it reads: its files and those of its chain.
-     * @param nowNs         monotonic time.
+     * @param index its last included index.
+     * @param logBytes the log position at which its state was captured.
+     * @param snapshotBytes the size of its files and those of its chain.
      */
     public void published(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
         history.published(index, logBytes, snapshotBytes, nowNs);
         now.isFailing = false;
     }
 
-    /**
-     * A snapshot failed: the next try waits.
-     *
-     * @param nowNs monotonic time.
-     */
+    /** Records that a snapshot failed, and starts the backoff. */
     public void failed(final long nowNs) {
         history.failed(nowNs);
     }
 
-    /** A snapshot was cancelled, which is nobody's fault: no back-off. */
+    /** Records that a snapshot was cancelled, which causes no backoff. */
     public void cancelled() {
         history.cancelled();
     }
 
-    /**
-     * How many snapshots failed in a row.
-     *
-     * @return 0 after a success.
-     */
+    /** Returns the number of consecutive failed snapshots. */
     public int failures() {
         return history.failures();
     }
@@ -205,7 +178,7 @@ public final class SnapshotPolicy {
         return value;
     }
 
-    /** What triggers; 0 switches a trigger off. Times in ns, sizes in bytes. */
+    /** The trigger thresholds, in nanoseconds and bytes. A value of 0 disables a trigger. */
     public static final class Settings {
         private long entries = 0;
         private long bytes = 1L << 30;
@@ -215,82 +188,50 @@ public final class SnapshotPolicy {
         private long backOffMinNs = 1_000_000_000L;
         private long backOffMaxNs = 300_000_000_000L;
 
-        /** The defaults: 1 GiB of log, or log of twice the last snapshot's size once that is 64 MiB; back-off from 1 s to 5 min. */
+        /**
+         * Creates the defaults: a snapshot after 1 GiB of log, or after twice the last snapshot's size but at least 64 MiB, with a backoff from 1 s
+         * to 5 min.
+         */
         public Settings() {
         }
 
-        /**
-         * Entries applied since the last one.
-         *
-         * @param value entries, 0 = off.
-         * @return this.
-         */
+        /** Triggers a snapshot after this many applied entries; 0 disables the trigger. */
         public Settings entries(final long value) {
             entries = value;
             return this;
         }
 
-        /**
-         * Log bytes since the last one.
-         *
-         * @param value bytes, 0 = off.
-         * @return this.
-         */
+        /** Triggers a snapshot after this many bytes of log; 0 disables the trigger. */
         public Settings bytes(final long value) {
             bytes = value;
             return this;
         }
 
-        /**
-         * Log bytes since the last one relative to its size.
-         *
-         * @param percent 100 = as much log as the snapshot has bytes, 0 = off.
-         * @return this.
-         */
+        /** Triggers a snapshot when the new log reaches this percentage of the last snapshot's size; 0 disables the trigger. */
         public Settings ratioPercent(final int percent) {
             ratioPercent = percent;
             return this;
         }
 
-        /**
-         * The ratio does not fire below this much log, so that a small state is not written all the time.
-         *
-         * @param value bytes.
-         * @return this.
-         */
+        /** Sets the minimum bytes of log for the ratio trigger, so that a small state is not rewritten constantly. */
         public Settings ratioFloorBytes(final long value) {
             ratioFloorBytes = value;
             return this;
         }
 
-        /**
-         * Age of the last one.
-         *
-         * @param value ns, 0 = off.
-         * @return this.
-         */
+        /** Triggers a snapshot when the last one reaches this age; 0 disables the trigger. */
         public Settings intervalNs(final long value) {
             intervalNs = value;
             return this;
         }
 
-        /**
-         * Wait after the first failure.
-         *
-         * @param value ns.
-         * @return this.
-         */
+        /** Sets the backoff after the first failure. */
         public Settings backOffMinNs(final long value) {
             backOffMinNs = value;
             return this;
         }
 
-        /**
-         * Longest wait after failures.
-         *
-         * @param value ns, at least the first wait.
-         * @return this.
-         */
+        /** Sets the maximum backoff, which must be at least the initial one. */
         public Settings backOffMaxNs(final long value) {
             backOffMaxNs = value;
             return this;

@@ -26,10 +26,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Restores a snapshot and its chain into a blank arena, after everything but the pages has been checked; the pages are while they are read.
- * An arena of a {@link PageCache} is only told where its pages are, unless it is to be preloaded.
- *
- * <p>Owner: the thread that restores.
+ * Restores a snapshot chain into an empty arena. Metadata and state machine files are verified first, and pages are verified as they are read. An
+ * arena of a {@link PageCache} receives only the page locations, unless it is preloaded. Used by the restoring thread only.
  */
 final class SnapshotReader {
     private final StorageIo io;
@@ -39,12 +37,12 @@ final class SnapshotReader {
     private final long preloadBytes;
     private final ReadPace pace;
 
-    /** As fast as it goes, with the threads of the context. */
+    /** Creates an unthrottled reader that uses the context's number of read threads. */
     SnapshotReader(final SnapshotContext context) {
         this(context, ReadPace.NONE);
     }
 
-    /** With a pace, on the calling thread alone. */
+    /** Creates a reader that reports to {@code pace}. A throttled reader uses only the calling thread. */
     SnapshotReader(final SnapshotContext context, final ReadPace pace) {
         this.pace = pace;
         io = context.storageIo();
@@ -54,7 +52,7 @@ final class SnapshotReader {
         preloadBytes = context.preloadBytes();
     }
 
-    /** Refuses a snapshot of another cluster or machine. */
+    /** Rejects a snapshot of another cluster, another state machine, or a newer version of the state machine. */
     static void checkOwner(final SnapshotContext context, final SnapshotManifest manifest) {
         final String where = "the snapshot " + manifest.name() + " in " + context.dir();
         if (!context.anyCluster() && manifest.clusterId() != context.clusterId()) {
@@ -71,18 +69,16 @@ final class SnapshotReader {
         }
     }
 
-    /** Opens the files of a snapshot, which comes first, and of what it is built on. */
+    /** Opens the files of a chain, given newest snapshot first. */
     static SnapshotChain open(final SnapshotContext context, final List<SnapshotManifest> manifests) {
         return SnapshotChain.open(context.storageIo(), context.dir(), manifests.stream().map(SnapshotManifest::layout).toList());
     }
 
     /**
-     * Restores a chain.
+     * Restores the snapshot {@code top} into an arena created by {@code factory}.
      *
-     * @param top     the snapshot.
-     * @param factory makes the arena.
-     * @param chain   opened over the snapshot and what it is built on, takes what is wrong.
-     * @return the state, or null if the chain's findings say why not; the arena is closed then.
+     * @param chain the opened chain of {@code top}, which collects any damage found.
+     * @return the state, or null if the chain is damaged, in which case the arena has been closed.
      */
     LoadedSnapshot restore(final SnapshotManifest top, final ArenaFactory factory, final SnapshotChain chain) {
         if (!chain.isValid()) {
@@ -151,7 +147,7 @@ final class SnapshotReader {
         return reader.bytesRead();
     }
 
-    /** The page cache does not tell a passing read error from damage, so the page is read again. */
+    /** Rereads the page, because the page cache cannot distinguish a transient read error from damage. */
     private void confirmDamage(final Findings suspected, final SnapshotChain chain) {
         final Finding first = suspected.list().get(0);
         for (final ChainElement element : chain.elements()) {
@@ -173,7 +169,10 @@ final class SnapshotReader {
         return live;
     }
 
-    /** Too small an arena is a matter of configuration, not damage: the restore ends here instead of trying an older snapshot. */
+    /**
+     * Reserves the snapshot's page ids. An arena that is too small is a configuration error, so the restore aborts instead of trying an older
+     * snapshot.
+     */
     private static void reserve(final PageArena arena, final SnapshotManifest top) {
         try {
             arena.beginRestore(top.pages().pageCount());

@@ -5,8 +5,8 @@ import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 
 /**
- * What is to be persisted: a frozen root that is pinned, what the machine adds, and where in the log that is. Set by the engine, handed to
- * {@link SnapshotStore#begin}, which takes over the pin and the machine's snapshot and lets go of both whatever comes of it.
+ * Describes a snapshot to be written: a pinned root, the state machine's own data, and the log position. {@link SnapshotStore#begin} takes ownership
+ * of the pin and the machine snapshot, and releases both whatever the outcome.
  */
 public final class SnapshotRequest {
     final long index;
@@ -22,11 +22,11 @@ public final class SnapshotRequest {
     int formatVersionMax = SnapshotManifest.FORMAT_VERSION;
 
     /**
-     * The state as of an index.
+     * Creates a request for the state as of a log entry.
      *
-     * @param index       last included index; must be durable in the log before the snapshot is published.
-     * @param term        of that entry.
-     * @param timestampMs log time of that entry.
+     * @param index the last included index, which must be durable in the log before the snapshot is published.
+     * @param term the term of that entry.
+     * @param timestampMs the timestamp of that entry.
      */
     public SnapshotRequest(final long index, final long term, final long timestampMs) {
         this.index = index;
@@ -35,81 +35,48 @@ public final class SnapshotRequest {
         this.createdMs = timestampMs;
     }
 
-    /**
-     * The pages.
-     *
-     * @param value    tables of the pin.
-     * @param acquired pin that holds the root as of the index.
-     * @return this.
-     */
+    /** Sets the tables to write, and the pin that holds their root as of the snapshot's index. */
     public SnapshotRequest pages(final Tables value, final Pin acquired) {
         tables = value;
         pin = acquired;
         return this;
     }
 
-    /**
-     * What the machine persists besides its tables.
-     *
-     * @param value taken on the Applier together with the root.
-     * @return this.
-     */
+    /** Sets the data that the state machine keeps outside its tables. The Applier must capture it together with the root. */
     public SnapshotRequest machineSnapshot(final MachineSnapshot value) {
         machineSnapshot = value;
         return this;
     }
 
-    /**
-     * Wall clock now, for the name and for people.
-     *
-     * @param value ms since 1970.
-     * @return this.
-     */
+    /** Sets the creation time in epoch milliseconds, which becomes part of the snapshot's name. */
     public SnapshotRequest createdMs(final long value) {
         createdMs = value;
         return this;
     }
 
-    /**
-     * The log's chain value at the index.
-     *
-     * @param value chain.
-     * @return this.
-     */
+    /** Sets the log's chained checksum at the snapshot's index. */
     public SnapshotRequest walChain(final int value) {
         walChain = value;
         return this;
     }
 
-    /**
-     * Membership and configuration as of the index.
-     *
-     * @param value bytes of the engine.
-     * @return this.
-     */
+    /** Sets the cluster configuration as of the snapshot's index, in the engine's encoding. */
     public SnapshotRequest configuration(final byte[] value) {
         configuration = value.clone();
         return this;
     }
 
     /**
-     * Keeps the snapshot readable for older programs. It is still never older in format than its base, or than its pages need.
+     * Limits the snapshot format so that older releases can read it. The format is never lower than its base or its pages require.
      *
-     * @param value 2 to {@link SnapshotManifest#FORMAT_VERSION}, which is the default.
-     * @return this.
+     * @param value a version from 2 to {@link SnapshotManifest#FORMAT_VERSION}, which is the default.
      */
     public SnapshotRequest formatVersionMax(final int value) {
         formatVersionMax = Math.max(2, Math.min(SnapshotManifest.FORMAT_VERSION, value));
         return this;
     }
 
-    /**
-     * Whether storing only what changed since the state's last snapshot is good enough. A full one is written all the same when there is none to
-     * build on, or when most pages changed.
-     *
-     * @param value false = full.
-     * @return this.
-     */
+    /** Sets whether the snapshot may be incremental. A full snapshot is still written if there is no base, or if most pages have changed. */
     public SnapshotRequest incremental(final boolean value) {
         incremental = value;
         return this;

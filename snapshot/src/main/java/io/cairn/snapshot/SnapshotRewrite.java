@@ -10,10 +10,8 @@ import org.agrona.CloseHelper;
 import java.util.List;
 
 /**
- * One step of a compaction: a snapshot of the same state as the newest, made from files alone, that stores the live pages of the oldest elements.
- * It has the same index and a later {@code created}. Crash: as for any snapshot, see {@link Publication}.
- *
- * <p>Owner: the Snapshotter.
+ * One compaction step. It writes a new snapshot of the same state as the newest one, by copying the live pages of the chain's oldest files. The
+ * result has the same index and a later creation time. Crash safety follows from {@link Publication}. Runs on the Snapshotter.
  */
 final class SnapshotRewrite {
     private final SnapshotContext context;
@@ -28,9 +26,9 @@ final class SnapshotRewrite {
     private boolean filesDone;
 
     /**
-     * Chooses the pages and begins the files.
+     * Chooses the pages to copy and creates the files. Any exception deletes what was written.
      *
-     * @throws DamagedChainException if the chain is damaged. After any exception nothing is left.
+     * @throws DamagedChainException if the chain is damaged.
      */
     SnapshotRewrite(final SnapshotContext context, final SnapshotShelf shelf, final ChainUpkeep upkeep, final List<SnapshotManifest> chain) {
         this.context = context;
@@ -88,10 +86,10 @@ final class SnapshotRewrite {
     }
 
     /**
-     * One slice.
+     * Writes one slice. Any exception deletes what was written.
      *
-     * @return what was published, or null while there is more to do.
-     * @throws DamagedChainException if a page of the chain is damaged. After any exception nothing is left.
+     * @return the published snapshot, or null if more work remains.
+     * @throws DamagedChainException if a page of the chain is damaged.
      */
     SnapshotManifest doWork() {
         try {
@@ -126,7 +124,7 @@ final class SnapshotRewrite {
         return null;
     }
 
-    /** Gives up and removes what was written. */
+    /** Aborts the step and deletes what was written. */
     void cancel() {
         if (build != null) {
             build.discard();

@@ -11,26 +11,24 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The snapshots that count, those that were set aside, and which of them the state in memory descends from. What follows for the log is published to
- * other threads here.
- *
- * <p>Owner: the Snapshotter; the volatile values may be read by any thread.
+ * The shared state of a store: the usable snapshots, the quarantined ones, and the base of the in-memory state. It also publishes how far the log may
+ * be compacted. Owned by the Snapshotter; any thread may read the volatile fields.
  */
 final class SnapshotShelf {
     final SnapshotCatalog catalog = new SnapshotCatalog();
     final SnapshotDirectory directory;
     final Leftovers leftovers;
     final List<String> damaged = new ArrayList<>();
-    /** Those of {@link #damaged} that an earlier run has set aside, oldest first. */
+    /** The entries of {@link #damaged} that an earlier run quarantined, oldest first. */
     final List<String> damagedAtOpen = new ArrayList<>();
-    /** Names of snapshots that somebody reads, once for each reader: retention leaves them alone. */
+    /** The names of leased snapshots, once per lease. Retention does not delete them. */
     final List<String> leased = new ArrayList<>();
-    /** Received elements of a chain whose top has not arrived. Retention leaves them alone, even if they are older than the newest snapshot. */
+    /** Received bases of a snapshot that has not arrived yet. Retention does not delete them, even if they are older than the newest snapshot. */
     final List<String> arriving = new ArrayList<>();
     long arrivingIndex;
-    /** Damaged snapshots that have left the catalog and still have their names. */
+    /** Damaged snapshots that have been removed from the catalog but not yet renamed on disk. */
     private final List<String> rejected = new ArrayList<>();
-    /** Received snapshots that no state descends from yet. The sender has them, so they are nobody's last chain. */
+    /** Received snapshots that have not been restored yet. The sender still has them, so they can always be quarantined if damaged. */
     private final List<String> received = new ArrayList<>();
     private final long trailingEntries;
     private final SnapshotContext context;
@@ -51,7 +49,7 @@ final class SnapshotShelf {
     private volatile long failedMergeCount;
     private volatile long failedRemovalCount;
     private volatile String lastError;
-    /** For a listener that is set after the error. */
+    /** The most recent background failure, which is replayed to a listener that registers later. */
     private String lastFailure;
 
     SnapshotShelf(final StorageIo io, final SnapshotContext context) {
@@ -61,12 +59,12 @@ final class SnapshotShelf {
         trailingEntries = context.trailingEntries();
     }
 
-    /** What the next increment may be built on: the snapshot that the state in memory was written to or restored from last; null if there is none. */
+    /** Returns the base for the next incremental snapshot: the snapshot that the in-memory state was last written to or restored from, or null. */
     SnapshotManifest lineage() {
         return lineage;
     }
 
-    /** The state in memory descends from this one now. */
+    /** Records that the in-memory state is now based on this snapshot, or on none if it is null. */
     void descend(final SnapshotManifest manifest) {
         lineage = manifest;
         if (manifest != null) {
@@ -74,13 +72,16 @@ final class SnapshotShelf {
         }
     }
 
-    /** Counts a published snapshot in. */
+    /** Adds a published snapshot to the catalog and updates the derived values. */
     void add(final SnapshotManifest manifest) {
         catalog.add(manifest);
         refresh();
     }
 
-    /** The state in memory does not descend from a received snapshot. A part changes nothing until the one that needs it is here. */
+    /**
+     * Adds a snapshot received from a peer, after which the in-memory state has no base for an incremental snapshot. A snapshot with an incomplete
+     * chain ({@code isPart}) leaves that base unchanged.
+     */
     void addReceived(final SnapshotManifest manifest, final boolean isPart) {
         if (isPart) {
             catalog.markReceivedPart(manifest.name());
@@ -109,14 +110,14 @@ final class SnapshotShelf {
         allBytes = catalog.withParts().stream().mapToLong(SnapshotManifest::storedBytes).sum();
     }
 
-    /** Its directory is gone; nothing was built on it. */
+    /** Drops a snapshot from the catalog after its directory was deleted. No other snapshot may depend on it. */
     void removed(final String name) {
         catalog.remove(name);
         newest = catalog.newest();
         measure();
     }
 
-    /** Takes damaged snapshots, and those built on them, out of the catalog. The disk does not change. */
+    /** Removes damaged snapshots and their dependants from the catalog, without changing the disk. */
     void reject(final List<String> names, final List<String> skipped, final List<SnapshotFinding> found) {
         for (final String name : names) {
             reject(name, skipped);
@@ -147,7 +148,10 @@ final class SnapshotShelf {
         return rejected.contains(name) || damaged.contains(name + SnapshotNames.DAMAGED);
     }
 
-    /** Sets the rejected snapshots aside, unless no other is left that the log is sure to continue: the last chain keeps its names. */
+    /**
+     * Quarantines the rejected snapshots only if another snapshot remains that the log is certain to continue, or if all of them came from a peer.
+     * The node's last chain keeps its names.
+     */
     void renameUnlessLast() {
         if (newest != null && newestIndex >= releasedIndex || received.containsAll(rejected)) {
             renameRejected(-1);
@@ -155,8 +159,8 @@ final class SnapshotShelf {
     }
 
     /**
-     * Sets aside the rejected snapshots after an index, newest first, so that neither a crash nor an error leaves one without its base. After an
-     * error the next call does the rest.
+     * Quarantines the rejected snapshots above an index. It renames the newest first, so that neither a crash nor an error leaves a snapshot without
+     * its base. After an error, the next call continues.
      */
     void renameRejected(final long afterIndex) {
         for (final String name : rejected.stream().sorted(Comparator.reverseOrder()).toList()) {
@@ -176,7 +180,7 @@ final class SnapshotShelf {
         }
     }
 
-    /** Damage that was noticed while the node runs. The caller reports it. */
+    /** Rejects and quarantines snapshots found damaged while the node is running. The caller must notify the damage listener. */
     void drop(final List<String> names, final List<SnapshotFinding> found) {
         reject(names, new ArrayList<>(), found);
         renameUnlessLast();
@@ -195,13 +199,13 @@ final class SnapshotShelf {
         damageListener.accept(finding);
     }
 
-    /** @param message null if the step of a compaction has found damage, which is reported as such. */
+    /** @param message the error, or null if the compaction step found damage, which is reported separately. */
     void onMergeFailed(final String message) {
         failedMergeCount++;
         error(message);
     }
 
-    /** @param message null if nothing has failed. */
+    /** @param message the error, or null if the deletion succeeded. */
     void onRemovalFailed(final String message) {
         if (message != null) {
             failedRemovalCount++;
@@ -246,12 +250,12 @@ final class SnapshotShelf {
         return newestBytes;
     }
 
-    /** Null where there is none. */
+    /** Returns the newest restorable snapshot, or null. */
     SnapshotManifest newest() {
         return newest;
     }
 
-    /** Of the newest snapshot and what it needs. */
+    /** Returns the disk space used by the newest snapshot and its bases. */
     long chainBytes() {
         return chainBytes;
     }

@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The snapshots of one node: opened, restored, written one at a time, cleaned, retained.
+ * Manages the snapshot directory of one node: writes, receives, restores, compacts and deletes snapshots.
  *
- * <p>Owner: whoever opens it, then the Snapshotter; {@link #releasableIndex()}, {@link #newestIndex()} and the counts may be read by any thread.
+ * <p>One thread uses the store at a time: first the thread that opens it, then the Snapshotter. Any thread may read {@link #releasableIndex()},
+ * {@link #newestIndex()} and the counters.
  */
 public final class SnapshotStore implements AutoCloseable {
     private final SnapshotContext context;
@@ -30,16 +31,14 @@ public final class SnapshotStore implements AutoCloseable {
     private ReadPace installPace = ReadPace.NONE;
 
     /**
-     * Opens the directory: removes what a crash left behind, makes what is there durable, reads every manifest, resolves chains. Nothing is
-     * restored.
+     * Opens the directory without restoring anything: deletes crash leftovers, fsyncs the directory, reads every manifest and resolves the chains.
+     * Entries that are not named like snapshots are left alone.
      *
-     * <p>What is not named after a snapshot belongs to somebody else and is left alone.
+     * <p>A crash while opening is harmless, because only directories that are never read as snapshots are deleted.
      *
-     * <p>Crash while opening: only directories that are never read as snapshots were removed; opening again does the rest.
-     *
-     * @param context concluded.
+     * @param context a concluded context.
      * @throws SnapshotException if a snapshot was written by a newer build.
-     * @throws StorageException  if the directory or a manifest cannot be read, or the directory cannot be fsynced.
+     * @throws StorageException if the directory or a manifest cannot be read, or the directory cannot be fsynced.
      */
     public SnapshotStore(final SnapshotContext context) {
         this.context = context;
@@ -65,71 +64,50 @@ public final class SnapshotStore implements AutoCloseable {
                 catalogReader.read(name);
             }
         }
-        // A crash between a rename and its force may have left a snapshot whose name is not durable yet: from here on it counts, so it must be.
+        // A crash between a rename and the directory fsync can leave a snapshot whose name is not durable. Make it durable before relying on it.
         io.forceDirectory(context.dir());
         catalogReader.removeBroken();
         shelf.refresh();
     }
 
-    /**
-     * What is read where snapshots are received and restored beside a state in use is spread over time from now on.
-     *
-     * @param value told of every piece.
-     */
+    /** Throttles the reads that verify received snapshots and those of {@link #restore}. */
     public void installPace(final ReadPace value) {
         installPace = value;
     }
 
     /**
-     * Syncs new snapshots in slices short enough for a log on the same disk. The caller charges its calls of {@code doWork} to the budget.
-     *
-     * @param budget of that log.
+     * Makes new snapshots fsync in slices short enough not to stall a log on the same disk. The caller must charge the time spent in {@code doWork}
+     * to the budget.
      */
     public void ioBudget(final IoBudget budget) {
         context.budget(budget);
     }
 
-    /**
-     * Published snapshots whose manifest and chain are there.
-     *
-     * @return oldest first.
-     */
+    /** Returns the published snapshots that have a readable manifest and a complete chain, oldest first. */
     public List<SnapshotManifest> list() {
         return shelf.catalog.all();
     }
 
-    /**
-     * As {@link #list()}, with those that can no longer be restored themselves and only hold pages of newer ones.
-     *
-     * @return oldest first.
-     */
+    /** Like {@link #list()}, but includes snapshots that can no longer be restored and only hold pages for newer ones. */
     public List<SnapshotManifest> listWithParts() {
         return shelf.catalog.withParts();
     }
 
-    /**
-     * The newest of {@link #list()}.
-     *
-     * @return empty when there is none.
-     */
+    /** Returns the newest snapshot in {@link #list()}, or empty if there is none. */
     public Optional<SnapshotManifest> newest() {
         return Optional.ofNullable(shelf.catalog.newest());
     }
 
     /**
-     * What opening found wrong: manifests that cannot be read, chains without their base. Taken over by the report of the first restore.
-     *
-     * @return the findings.
+     * Returns the problems found while opening: unreadable manifests and missing bases. The first {@link #restoreNewest} moves them into its report.
      */
     public List<SnapshotFinding> findings() {
         return List.copyOf(catalogReader.findings());
     }
 
     /**
-     * Bytes that restoring a snapshot reads at most: what is stored of it and of its chain. The measure for the policy's ratio.
-     *
-     * @param manifest of {@link #list()}.
-     * @return bytes.
+     * Returns the disk space used by a snapshot and its bases, which is the most that a restore reads. The ratio trigger compares the log with this
+     * size.
      */
     public long chainBytes(final SnapshotManifest manifest) {
         long sum = 0;
@@ -141,46 +119,38 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Restores the newest snapshot that is intact. Damaged ones are skipped, and set aside as {@code <name>.damaged} if an older one was restored.
-     * A {@link StorageException} means an error that may pass, and nothing was changed.
+     * Restores the newest intact snapshot. Damaged snapshots are skipped, and renamed to {@code <name>.damaged} if an older one could be restored.
      *
-     * @param factory makes blank arenas.
-     * @return what was loaded and what was skipped.
-     * @throws SnapshotException if a snapshot belongs to another cluster or machine, or to a newer version of the machine, or does not fit the
-     * arena.
+     * @throws SnapshotException if a snapshot belongs to another cluster or state machine, has a newer state machine version, or does not fit the
+     *     arena.
+     * @throws StorageException if a read fails with an error that may be transient. Nothing has been changed in that case.
      */
     public RestoreReport restoreNewest(final ArenaFactory factory) {
         return restores.restoreNewest(factory, catalogReader);
     }
 
     /**
-     * Checks every byte of a snapshot. A damaged one is set aside with all that is built on it, and the next snapshot is a full one if the state's
-     * own was among them. The last chain is no longer used, but keeps its names until a new snapshot replaces it.
+     * Verifies every byte of a snapshot. A damaged snapshot is quarantined with its dependants, and if the in-memory state was based on one of them,
+     * the next snapshot is a full one. The node's last chain is taken out of use, but keeps its names until a new snapshot replaces it.
      *
-     * @param manifest of {@link #list()}.
-     * @return what is wrong, with file and offset; empty if it is whole.
-     * @throws StorageException if it cannot be read now, for a reason that may pass.
+     * @return the damage found, with file and offset, or an empty list if the snapshot is intact.
+     * @throws StorageException if a read fails with an error that may be transient.
      */
     public List<SnapshotFinding> verify(final SnapshotManifest manifest) {
         return damage.verify(manifest);
     }
 
-    /**
-     * Reads every byte of a snapshot and of what it is built on, as {@link #verify} does.
-     *
-     * @param manifest of {@link #list()}.
-     * @return true if all of it is whole, so that it can be restored without any other.
-     */
+    /** Runs {@link #verify} on a snapshot and its bases, and returns true if the whole chain is intact. */
     public boolean isWhole(final SnapshotManifest manifest) {
         return damage.isWhole(manifest);
     }
 
     /**
-     * Begins to write a snapshot. One at a time; it cancels the step of a compaction that is in progress, and takes one itself.
+     * Starts writing a snapshot. A running compaction step is cancelled, and the snapshot performs such a step itself.
      *
-     * @param request what to persist; its pin and machine snapshot are taken over, also when this throws.
-     * @return driven by {@link SnapshotWriter#doWork} until {@link SnapshotWriter#isDone()}.
-     * @throws SnapshotException if it cannot begin: one is being written, or the index is not newer than the newest.
+     * @param request the state to write. The store takes ownership of its pin and machine snapshot, even if this method throws.
+     * @return a writer; call {@link SnapshotWriter#doWork} until {@link SnapshotWriter#isDone()}.
+     * @throws SnapshotException if another snapshot is being written, or the index is not above that of the newest snapshot.
      */
     public SnapshotWriter begin(final SnapshotRequest request) {
         if (writes.writer() == null) {
@@ -190,30 +160,31 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * As {@link #begin(SnapshotRequest)}, of a state that was {@link #restore}d beside the one in use and changed since. When it is published, no
-     * increment is built on it before {@link #onStateReplaced} says that this state is the one in use.
+     * Like {@link #begin(SnapshotRequest)}, for a second state that was loaded with {@link #restore} and then modified. The result is not used as a
+     * base for incremental snapshots until {@link #onStateReplaced} makes that state the live one.
      *
-     * @param request  what to persist.
-     * @param restored what that state was restored from.
-     * @return to be driven.
-     * @throws SnapshotException if it cannot begin.
+     * @param restored the snapshot from which the second state was loaded.
+     * @throws SnapshotException if the snapshot cannot be started.
      */
     public SnapshotWriter beginBeside(final SnapshotRequest request, final SnapshotManifest restored) {
         return writes.begin(request, shelf.catalog.get(restored.name()), false);
     }
 
-    /** Frees the buffers for writing until the next snapshot begins, for a process with many stores. Does nothing while one is written. */
+    /**
+     * Frees the write buffers until the next snapshot starts, which saves memory in a process with many stores. Does nothing while a snapshot is
+     * being written.
+     */
     public void releaseBuffers() {
         writes.releaseBuffers();
     }
 
     /**
-     * Begins to receive a snapshot from another member, one at a time; what it is built on must be here already. It becomes the newest when it is
-     * complete; the state in memory is not touched: restore it, and only then take the next snapshot.
+     * Starts receiving a snapshot from another member. Its bases must already be in this store, and only one snapshot is received at a time. The
+     * completed snapshot becomes the newest but does not change the in-memory state, so restore it before writing the next snapshot.
      *
-     * @param manifestText the bytes of the sender's manifest.
-     * @return takes the chunks.
-     * @throws SnapshotException if the manifest is damaged, is of another cluster or machine, or is not newer than the newest; or the disk failed.
+     * @param manifestText the sender's encoded manifest.
+     * @throws SnapshotException if the manifest is damaged, belongs to another cluster or state machine, or is not newer than the newest snapshot, or
+     *     if an I/O operation fails.
      */
     public SnapshotInstaller install(final byte[] manifestText) {
         final SnapshotManifest manifest = parse(manifestText);
@@ -221,35 +192,29 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * As {@link #install(byte[])}, for a snapshot that another one is built on: it may be older than the newest, if what it is a part of is not.
+     * Like {@link #install(byte[])}, for any snapshot of an incoming chain. It may be older than the newest local snapshot, as long as the chain's
+     * last snapshot is not.
      *
-     * @param manifest of the sender.
-     * @param topIndex last index included in what the chain ends with.
-     * @return takes the chunks.
+     * @param topIndex the last included index of the chain's last snapshot.
      */
     public SnapshotInstaller install(final SnapshotManifest manifest, final long topIndex) {
         return install(manifest, topIndex, manifest.index() == topIndex);
     }
 
     /**
-     * As {@link #install(SnapshotManifest, long)}. After a compaction several elements of a chain have the same index, so that does not identify
-     * the top.
+     * Like {@link #install(SnapshotManifest, long)}, but states explicitly whether this is the chain's last snapshot. After a compaction, several
+     * snapshots of a chain can have the same index.
      *
-     * @param manifest of the sender.
-     * @param topIndex last index included in what the chain ends with.
-     * @param isTop    true for the last element, whose chain must be complete.
-     * @return takes the chunks.
+     * @param isTop true for the last snapshot, whose bases must all be present.
      */
     public SnapshotInstaller install(final SnapshotManifest manifest, final long topIndex, final boolean isTop) {
         return installs.begin(manifest, topIndex, isTop, installPace);
     }
 
     /**
-     * Reads a manifest that was received.
+     * Parses a manifest received from a peer.
      *
-     * @param manifestText its bytes.
-     * @return the manifest.
-     * @throws SnapshotException if it is damaged.
+     * @throws SnapshotException if the manifest is damaged.
      */
     public static SnapshotManifest parse(final byte[] manifestText) {
         try {
@@ -259,49 +224,35 @@ public final class SnapshotStore implements AutoCloseable {
         }
     }
 
-    /**
-     * Is a snapshot that somebody offers here already, byte for byte?
-     *
-     * @param manifest of the offer.
-     * @return true if there is nothing to be received.
-     */
+    /** Returns true if this store already has a snapshot with the same name and manifest checksum, so that it need not be received. */
     public boolean contains(final SnapshotManifest manifest) {
         final SnapshotManifest mine = shelf.catalog.get(manifest.name());
         return mine != null && ManifestText.checksum(mine) == ManifestText.checksum(manifest);
     }
 
     /**
-     * Restores one snapshot into an arena of its own, beside the state in memory. A damaged one is set aside.
+     * Restores a snapshot from {@link #list()} into a new arena, leaving the live state untouched. A damaged snapshot is quarantined.
      *
-     * @param manifest of {@link #list()}.
-     * @param factory  makes the blank arena.
-     * @return the state.
-     * @throws SnapshotException if it is damaged, or does not fit the arena.
+     * @throws SnapshotException if the snapshot is damaged or does not fit the arena.
      */
     public LoadedSnapshot restore(final SnapshotManifest manifest, final ArenaFactory factory) {
         return restores.restore(manifest, factory, installPace);
     }
 
-    /**
-     * The state in memory is the one of this snapshot now: the next increment may be built on it.
-     *
-     * @param manifest of {@link #list()}.
-     */
+    /** Records that the live state is now the one restored from this snapshot, which becomes the base of the next incremental snapshot. */
     public void onStateReplaced(final SnapshotManifest manifest) {
         shelf.descend(shelf.catalog.get(manifest.name()));
     }
 
-    /** The state in memory descends from no snapshot now: the next one is a full one. */
+    /** Records that the live state is not based on any snapshot, so the next snapshot is a full one. */
     public void onStateBlank() {
         shelf.descend(null);
     }
 
     /**
-     * Keeps a snapshot and what it is built on from retention while somebody reads the files.
+     * Protects a snapshot and its bases from retention until the returned lease is closed.
      *
-     * @param manifest of {@link #list()}.
-     * @return the chain; to be closed.
-     * @throws SnapshotException if the chain is not whole.
+     * @throws SnapshotException if a base is missing.
      */
     public SnapshotLease lease(final SnapshotManifest manifest) {
         final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
@@ -311,21 +262,17 @@ public final class SnapshotStore implements AutoCloseable {
         return new SnapshotLease(context.dir(), chain, shelf.leased, upkeep::retry);
     }
 
-    /**
-     * Whether {@link #doWork} reads restored pages into the cache, as it does by default.
-     *
-     * @param value counts until it is set again.
-     */
+    /** Sets whether {@link #doWork} loads restored pages into the cache in the background. The default is true. */
     public void warming(final boolean value) {
         cached.warming(value);
     }
 
     /**
-     * One slice of background work other than writing a snapshot: deleting what retention gave up, and compacting. Both wait while a
-     * snapshot is being written. Failures are counted and kept in {@link #lastError()}; none is thrown.
+     * Performs one slice of background work: cache maintenance, deleting expired snapshots, and compaction. Deletion and compaction pause while a
+     * snapshot is being written. Failures are not thrown, but counted and kept in {@link #lastError()}.
      *
-     * @param nowNs monotonic time, for the rate limit.
-     * @return 0 when there is nothing to do now.
+     * @param nowNs the monotonic time, for the rate limit.
+     * @return 0 if there is nothing to do now.
      */
     public int doWork(final long nowNs) {
         final SnapshotWriter writer = writes.writer();
@@ -337,31 +284,28 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * The part of {@link #doWork} that changes no snapshot: frees the space of removed files that views keep open.
+     * Frees the disk space of deleted files that read views keep open. This is the part of {@link #doWork} that changes no snapshot.
      *
-     * @param nowNs monotonic time.
-     * @return 0 when there is nothing to do now.
+     * @return 0 if there is nothing to do now.
      */
     public int releaseRemovedFiles(final long nowNs) {
         return cached.releaseRemoved(nowNs);
     }
 
     /**
-     * Takes note of a damaged page that a read has met, and sets its snapshot aside with all that is built on it. The arena still lacks the page:
-     * restore the newest snapshot that is left. If the read met a passing error, nothing is set aside.
+     * Quarantines the snapshot, and its dependants, in which a read of the arena has found a damaged page. The arena still lacks that page, so
+     * restore the newest remaining snapshot. Nothing is quarantined if the read error was transient.
      *
-     * @param arena of a {@link PageCache}, restored from or written to this store.
-     * @return the damage; empty if none was met since the last call.
+     * @param arena an arena of a {@link PageCache} that was restored from or written to this store.
+     * @return the damage found since the last call, or an empty list.
      */
     public List<SnapshotFinding> setAsideDamaged(final PageArena arena) {
         return damage.setAsideConfirmed(takeDamage(arena));
     }
 
     /**
-     * The first half of {@link #setAsideDamaged}, for a caller that first checks whether it can do without the snapshot.
-     *
-     * @param arena of a {@link PageCache}.
-     * @return the damage; empty if none was met since the last call.
+     * Returns the damage that reads of a {@link PageCache} arena have found since the last call, or an empty list. Unlike {@link #setAsideDamaged} it
+     * quarantines nothing, so the caller can first check whether it can recover without the snapshot.
      */
     public List<SnapshotFinding> takeDamage(final PageArena arena) {
         final Findings found = CachedArenas.takeDamage(arena);
@@ -369,27 +313,21 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Sets a damaged snapshot aside with all that is built on it, even the last chain. Does nothing if it is gone already.
-     *
-     * @param finding names the snapshot.
+     * Quarantines the snapshot named by a finding, and its dependants, even if they form the last chain. Does nothing if the snapshot is already
+     * gone.
      */
     public void setAside(final SnapshotFinding finding) {
         damage.setAside(finding);
     }
 
-    /**
-     * What would be left to restore.
-     *
-     * @param name of a snapshot.
-     * @return the last included index of the newest snapshot that does not need that one; 0 if there is none.
-     */
+    /** Returns the last included index of the newest snapshot that does not depend on the named one, or 0 if there is none. */
     public long newestIndexWithout(final String name) {
         return shelf.catalog.newestIndexWithout(name);
     }
 
     /**
-     * Removes all that retention has given up. Call it before a snapshot that may follow the last one before
-     * {@link #doWork} has had its turn.
+     * Deletes all snapshots that retention no longer keeps. Call it before starting a snapshot, because back-to-back snapshots leave {@link #doWork}
+     * no time to delete.
      */
     public void removeExpendable() {
         cached.followRewrites();
@@ -399,119 +337,80 @@ public final class SnapshotStore implements AutoCloseable {
         cached.closeRemoved();
     }
 
-    /** @return the controls of what cleans, compacts and removes the snapshots, for the Snapshotter. */
+    /** Returns the controls for cleaning, compaction and retention. Use them only on the store's thread. */
     public SnapshotUpkeep upkeep() {
         return upkeep;
     }
 
-    /** @return the controls of what reports damage and failures, and takes intact snapshots back. */
+    /** Returns the controls for reporting damage and failures, and for reinstating quarantined snapshots. */
     public SnapshotDamage damage() {
         return damage;
     }
 
     /**
-     * Log entries below this may be released: it is the index of the newest snapshot that shares no file with the newest of all, minus the trailing
-     * entries, so that falling back to it never meets a gap. Without a fallback it follows the newest snapshot. Any thread.
-     *
-     * @return an index; 0 while there is no such snapshot.
+     * Returns the index below which the log may be compacted, or 0 if all of it is needed. This is the fallback snapshot's index minus the trailing
+     * entries, so recovery from the fallback never finds a gap. If the fallback is disabled, the newest snapshot's index is used. Thread-safe.
      */
     public long releasableIndex() {
         return shelf.releasableIndex();
     }
 
-    /**
-     * Last included index of the newest snapshot. Any thread.
-     *
-     * @return 0 when there is none.
-     */
+    /** Returns the last included index of the newest snapshot, or 0 if there is none. Thread-safe. */
     public long newestIndex() {
         return shelf.newestIndex();
     }
 
-    /**
-     * Bytes of the newest snapshot itself, without what it is built on. Any thread.
-     *
-     * @return 0 when there is none.
-     */
+    /** Returns the disk space used by the newest snapshot without its bases, or 0 if there is none. Thread-safe. */
     public long newestBytes() {
         return shelf.newestBytes();
     }
 
-    /**
-     * The size of the state in the newest snapshot. Any thread.
-     *
-     * @return bytes of its live pages; 0 when there is none.
-     */
+    /** Returns the uncompressed size of the live pages in the newest snapshot, or 0 if there is none. Thread-safe. */
     public long liveBytes() {
         final SnapshotManifest newest = shelf.newest();
         return newest == null ? 0 : newest.liveBytes();
     }
 
-    /**
-     * The size of the state in the newest snapshot, after compression. Any thread.
-     *
-     * @return 0 when there is none.
-     */
+    /** Returns the compressed size of the live pages in the newest snapshot, or 0 if there is none. Thread-safe. */
     public long liveStoredBytes() {
         final SnapshotManifest newest = shelf.newest();
         return newest == null ? 0 : newest.liveStoredBytes();
     }
 
     /**
-     * Whether the system's page cache is too small for the state. Any thread.
-     *
-     * @return true if the live pages exceed {@link SnapshotContext#memory the memory}.
+     * Returns true if the live pages exceed the {@linkplain SnapshotContext#memory available memory}, so the OS page cache cannot hold them.
+     * Thread-safe.
      */
     public boolean exceedsMemory() {
         return liveBytes() > context.memoryBytes();
     }
 
-    /**
-     * Bytes of all snapshots. Any thread.
-     *
-     * @return a sum.
-     */
+    /** Returns the disk space used by all snapshots. Thread-safe. */
     public long allBytes() {
         return shelf.allBytes();
     }
 
-    /**
-     * Snapshots that retention removed since the store was opened. Any thread.
-     *
-     * @return a count.
-     */
+    /** Returns how many snapshots retention has deleted since the store was opened. Thread-safe. */
     public long removedCount() {
         return upkeep.removedCount();
     }
 
-    /**
-     * Steps of compactions since the store was opened. Any thread.
-     *
-     * @return a count.
-     */
+    /** Returns how many compaction steps have completed since the store was opened. Thread-safe. */
     public long mergedCount() {
         return upkeep.mergedCount();
     }
 
-    /**
-     * Failed compactions and deletions, and damage noticed, since the store was opened; the last message is in {@link #lastError()}. Any thread.
-     *
-     * @return a count.
-     */
+    /** Returns the number of background failures and damage reports since the store was opened; see also {@link #lastError()}. Thread-safe. */
     public long errorCount() {
         return shelf.errorCount();
     }
 
-    /**
-     * What went wrong last in the background. Any thread.
-     *
-     * @return null when nothing did.
-     */
+    /** Returns the message of the most recent background failure or damage report, or null. Thread-safe. */
     public String lastError() {
         return shelf.lastError();
     }
 
-    /** Cancels what is in progress and frees the buffers. */
+    /** Cancels any write, installation or compaction step in progress, and frees the buffers. */
     @Override
     public void close() {
         if (writes.writer() != null) {

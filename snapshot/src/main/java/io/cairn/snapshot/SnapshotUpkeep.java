@@ -14,14 +14,14 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Background work on published snapshots: removes what retention gave up, one at a time, and takes the steps of a compaction. Both wait while a
- * snapshot is written, so that one keeps the files that it reads and builds on.
+ * Background maintenance of published snapshots: deletes those that retention no longer keeps, one at a time, and runs compaction steps. Both pause
+ * while a snapshot is being written, so that the files it depends on stay in place.
  *
- * <p>Owner: the Snapshotter; the counts may be read by any thread.
+ * <p>Runs on the Snapshotter. Any thread may read the counters.
  */
 public final class SnapshotUpkeep {
     private static final long UNSETTLED = -1;
-    /** After so many snapshots in a row have failed to read their chain, the next one is written from memory. */
+    /** After this many consecutive snapshots have failed to read their base chain, the next one is a full snapshot. */
     private static final int READ_FAILURES_MAX = 3;
 
     final ChainUpkeep chain;
@@ -35,13 +35,13 @@ public final class SnapshotUpkeep {
     private SnapshotWriter writer;
     private SnapshotRewrite rewrite;
     private String failedTop;
-    /** Acted on when no snapshot is written. */
+    /** Damage that has been detected but not yet handled. It is quarantined once no snapshot is being written. */
     private DamagedChainException damage;
     private int readFailures;
     private boolean isFallbackDropped;
     private boolean isShortOfSpace;
     private boolean isIdle;
-    /** Whether {@link #idle} has begun the compaction. */
+    /** True if the current compaction was started because the store is {@linkplain #idle idle}. */
     private boolean isIdleCompaction;
     private long settledAt = UNSETTLED;
     private long measuredAt = -1;
@@ -61,7 +61,7 @@ public final class SnapshotUpkeep {
         isFallbackConfigured = context.fallback();
     }
 
-    /** One slice while no snapshot is written; 0 when there is nothing to do now. */
+    /** Performs one slice of work, and returns 0 if there is nothing to do. Must not be called while a snapshot is being written. */
     int doWork(final long nowNs) {
         if (damage != null) {
             setAsideDamaged();
@@ -70,7 +70,7 @@ public final class SnapshotUpkeep {
         if (rewrite != null) {
             return context.isUnthrottled() || rate.allows(nowNs) ? rewriteSlice(nowNs) : 0;
         }
-        // What was looked at and left alone stays so until the catalog changes: an idle store neither searches nor allocates.
+        // Skip the search until the catalog changes, so that an idle store does no work and allocates nothing.
         final long changes = shelf.catalog.changes();
         if (changes == settledAt) {
             return 0;
@@ -82,7 +82,7 @@ public final class SnapshotUpkeep {
         return 0;
     }
 
-    /** Before a snapshot: removes all that is expendable. */
+    /** Deletes all snapshots that retention no longer keeps. Called before a new snapshot starts. */
     void catchUp() {
         setAsideDamaged();
         while (rewrite == null && removeOne()) {
@@ -90,7 +90,7 @@ public final class SnapshotUpkeep {
         }
     }
 
-    /** @param value the snapshot that is being written; null once it is done. */
+    /** @param value the writer of the snapshot in progress, or null once it has ended. */
     void onWriter(final SnapshotWriter value) {
         writer = value;
     }
@@ -99,7 +99,7 @@ public final class SnapshotUpkeep {
         return writer != null && name.equals(writer.name());
     }
 
-    /** A snapshot or a copy of pinned pages has written some bytes. */
+    /** Counts bytes written by a snapshot, or by a copy of pinned pages to a scratch file. */
     void onWritten(final long bytes) {
         writtenBytes += bytes;
     }
@@ -110,7 +110,7 @@ public final class SnapshotUpkeep {
         retry();
     }
 
-    /** A snapshot has failed after it began to read its chain. */
+    /** Handles a snapshot that failed after it had started reading its base chain. */
     void onCleaningFailed(final RuntimeException cause) {
         if (cause instanceof DamagedChainException found) {
             damage = found;
@@ -125,40 +125,31 @@ public final class SnapshotUpkeep {
         return dir != null && shelf.catalog.get(String.valueOf(dir.getFileName())) != null;
     }
 
-    /** False if the files of the chain keep failing although they are not known to be damaged. */
+    /** Returns false if reads of the chain keep failing, even though no damage has been confirmed. */
     boolean mayReadChain() {
         return readFailures < READ_FAILURES_MAX;
     }
 
-    /** What failed may be tried again. */
+    /** Allows failed deletions and compaction steps to be retried. */
     void retry() {
         givenUp.clear();
         failedTop = null;
         settledAt = UNSETTLED;
     }
 
-    /**
-     * Lifts the rate limit of snapshots and compactions.
-     *
-     * @param value counts until it is set again.
-     */
+    /** Suspends the rate limit of snapshots and compactions while {@code value} is true. */
     public void unthrottle(final boolean value) {
         context.unthrottled(value);
     }
 
-    /**
-     * Bounds what one snapshot copies from older files, so that the rest of the volume stays free. By default only the free space does.
-     *
-     * @param bytes counts until it is set again.
-     */
+    /** Limits how many bytes one snapshot copies from older files, to keep space free on the volume. By default only the free space limits it. */
     public void limitCleaning(final long bytes) {
         chain.copyBytesMax = bytes;
     }
 
     /**
-     * Keeps only the newest snapshot, whatever the context says, to make room on the volume.
-     *
-     * @param value false to keep a fallback again from now on, if the context had one.
+     * Retains only the newest snapshot, regardless of the context, to free disk space. Passing false retains a fallback again if the context enabled
+     * one.
      */
     public void dropFallback(final boolean value) {
         if (value != isFallbackDropped) {
@@ -170,9 +161,8 @@ public final class SnapshotUpkeep {
     }
 
     /**
-     * While the volume is short of space, no more snapshots are retained than the newest and its fallback: the others would keep cleaned files.
-     *
-     * @param value counts until it is set again.
+     * Sets whether the volume is short of space. If so, only the newest snapshot and its fallback are retained, because older ones would keep cleaned
+     * files alive.
      */
     public void shortOfSpace(final boolean value) {
         if (value != isShortOfSpace) {
@@ -182,24 +172,19 @@ public final class SnapshotUpkeep {
         }
     }
 
-    /** @return the last value of {@link #shortOfSpace}. */
+    /** Returns the value last passed to {@link #shortOfSpace}. */
     public boolean isShortOfSpace() {
         return isShortOfSpace;
     }
 
-    /**
-     * Whether there is a fallback now. Any thread.
-     *
-     * @return true if a snapshot is kept that shares no file with the newest.
-     */
+    /** Returns true if a snapshot is retained that shares no file with the newest one. Thread-safe. */
     public boolean hasFallback() {
         return shelf.hasFallback();
     }
 
     /**
-     * The room that the newest chain needs to be cleaned from end to end without a fallback. Reads its index if the chain has changed.
-     *
-     * @return bytes; the size of the state if the index cannot be read, or if the format has no cleaning.
+     * Returns the free space needed to clean the whole newest chain without keeping a fallback. Reads the page indexes if the chain has changed.
+     * Returns the size of the state if they cannot be read, or if the format does not support cleaning.
      */
     public long cleaningRoomBytes() {
         measureRoom();
@@ -207,16 +192,15 @@ public final class SnapshotUpkeep {
     }
 
     /**
-     * As {@link #cleaningRoomBytes}, for a compaction beside the fallback, until it has freed more than it took.
-     *
-     * @return bytes; twice the size of the state if the index cannot be read, or if the format has no cleaning.
+     * Like {@link #cleaningRoomBytes}, for a compaction that keeps the fallback: returns the peak space needed until it has freed more than it wrote.
+     * Returns twice the size of the state if the page indexes cannot be read, or if the format does not support cleaning.
      */
     public long roomBesideFallbackBytes() {
         measureRoom();
         return roomBesideFallbackBytes;
     }
 
-    /** @param value true if the log has a volume of its own, so that releasing it makes no room for snapshots. */
+    /** Sets whether the log is on a separate volume, in which case compacting the log frees no space for snapshots. */
     public void logApart(final boolean value) {
         isLogApart = value;
     }
@@ -240,33 +224,21 @@ public final class SnapshotUpkeep {
         }
     }
 
-    /**
-     * What a snapshot needs to be free besides its contents: headers, index, manifest, and the reserve that it leaves.
-     *
-     * @return bytes.
-     */
+    /** Returns the free space that a snapshot needs beyond its contents: headers, page index, manifest, and the reserve that it must leave free. */
     public long overheadBytes() {
         final SnapshotManifest newest = shelf.newest();
         final int pageCount = newest == null ? 0 : newest.pages().pageCount();
         return context.spaceReserveBytes() + SnapshotBuild.overheadBytes(pageCount, pageCount);
     }
 
-    /**
-     * What a compaction would free in the newest chain. Any thread.
-     *
-     * @return bytes.
-     */
+    /** Returns the bytes that a compaction would free in the newest chain. Thread-safe. */
     public long deadBytes() {
         final SnapshotManifest newest = shelf.newest();
         return newest == null ? 0 : Math.max(0, shelf.chainBytes() - newest.liveStoredBytes() - newest.machineBytes() -
             SnapshotBuild.overheadBytes(newest.pages().pageCount(), newest.pages().livePages()));
     }
 
-    /**
-     * What a compaction would free in all: dead pages of the newest chain and of the fallback, and the log between them.
-     *
-     * @return bytes.
-     */
+    /** Returns the total bytes that a compaction would free: dead pages in the newest chain and the fallback, and the log between the two. */
     public long wasteBytes() {
         final SnapshotManifest newest = shelf.catalog.newest();
         if (newest == null) {
@@ -279,19 +251,14 @@ public final class SnapshotUpkeep {
     }
 
     /**
-     * The most that the snapshot or the step of a compaction in progress has yet to write.
-     *
-     * @return bytes; 0 if there is none, or its pages are not chosen yet.
+     * Returns an upper bound on the bytes that the running snapshot or compaction step has yet to write. Returns 0 if none is running, or if it has
+     * not chosen its pages yet.
      */
     public long unwrittenBytes() {
         return writer != null ? writer.bytesLeftMax() : rewrite != null ? Math.max(0, rewrite.bytesExpected() - rewrite.bytesWritten()) : 0;
     }
 
-    /**
-     * How much of what is in progress takes the place of live pages in older files, and so is freed there.
-     *
-     * @return bytes.
-     */
+    /** Returns how many bytes of the running snapshot or compaction step replace live pages in older files, and so will be freed there. */
     public long copyingBytes() {
         final SnapshotManifest newest = shelf.newest();
         if (writer != null && writer.isFull() && newest != null) {
@@ -300,11 +267,7 @@ public final class SnapshotUpkeep {
         return writer != null ? writer.copiedBytes() : rewrite != null ? rewrite.bytesExpected() : 0;
     }
 
-    /**
-     * While the store is idle, the state and its fallback are compacted if that frees at least the size of the state.
-     *
-     * @param value counts until it is set again.
-     */
+    /** Sets whether the store is idle. An idle store compacts the newest chain and its fallback if that frees at least the size of the state. */
     public void idle(final boolean value) {
         if (value != isIdle) {
             isIdle = value;
@@ -316,9 +279,9 @@ public final class SnapshotUpkeep {
     }
 
     /**
-     * Cleans the newest snapshot and its fallback until no file of theirs is older than an index.
+     * Requests a compaction that rewrites the newest chain and its fallback until none of their files is older than {@code index}.
      *
-     * @param index of a snapshot that is published or about to be; 0 withdraws the request.
+     * @param index the index of a snapshot that is published or about to be, or 0 to withdraw the request.
      */
     public void compact(final long index) {
         chain.compactionIndex = index;
@@ -326,52 +289,36 @@ public final class SnapshotUpkeep {
         retry();
     }
 
-    /**
-     * Progress of {@link #compact}.
-     *
-     * @return about the bytes that it has still to write.
-     */
+    /** Estimates the bytes that the compaction requested by {@link #compact} still has to write. */
     public long compactionBytesLeft() {
         final SnapshotManifest newest = shelf.catalog.newest();
         final long bytes = newest == null ? 0 : chain.compactionBytesLeft(shelf.catalog.chain(newest));
         return Math.max(0, bytes - (rewrite == null ? 0 : rewrite.bytesWritten()));
     }
 
-    /**
-     * Outcome of {@link #compact}.
-     *
-     * @return true if it has reached its goal.
-     */
+    /** Returns true if the compaction requested by {@link #compact} is complete. */
     public boolean isCompacted() {
         final SnapshotManifest newest = shelf.catalog.newest();
         return newest != null && chain.compactedCount(shelf.catalog.chain(newest)) == 0;
     }
 
-    /**
-     * Whether all work is done, or has failed.
-     *
-     * @return true if there is nothing to do until the snapshots change.
-     */
+    /** Returns true if all work has completed or failed, so that there is nothing to do until the snapshots change. */
     public boolean isSettled() {
         return rewrite == null && damage == null && settledAt == shelf.catalog.changes();
     }
 
-    /**
-     * Whether a step of a compaction is in progress.
-     *
-     * @return true also while it waits for the rate limit.
-     */
+    /** Returns true if a compaction step is in progress, including while it waits for the rate limit. */
     public boolean isRewriting() {
         return rewrite != null;
     }
 
-    /** The store is about to be closed: a compaction is given up, and the last snapshot cleans no more than its own size calls for. */
+    /** Prepares for closing: cancels compaction, and limits the final snapshot to cleaning in proportion to its own size. */
     public void onClosing() {
         chain.isClosing = true;
         cancelRewrite();
     }
 
-    /** Gives up the step of a compaction in progress and removes what it wrote. */
+    /** Cancels the running compaction step and deletes what it wrote. */
     void cancelRewrite() {
         if (rewrite != null) {
             rewrite.cancel();
@@ -388,28 +335,19 @@ public final class SnapshotUpkeep {
         return rewriteCount;
     }
 
-    /**
-     * What snapshots and compactions have written since the store was opened. Any thread.
-     *
-     * @return bytes.
-     */
+    /** Returns the bytes written by snapshots and compactions since the store was opened. Thread-safe. */
     public long writtenBytes() {
         return writtenBytes;
     }
 
-    /**
-     * The part of {@link #writtenBytes()} that published snapshots have copied from older files. Any thread.
-     *
-     * @return bytes.
-     */
+    /** Returns the part of {@link #writtenBytes()} that published snapshots copied from older files. Thread-safe. */
     public long copiedBytes() {
         return copiedBytes;
     }
 
     /**
-     * Lifts the rate limit.
+     * Suspends the rate limit while {@code value} is true.
      *
-     * @param value counts until it is set again.
      * @deprecated use {@link #unthrottle}.
      */
     @Deprecated
@@ -420,19 +358,17 @@ public final class SnapshotUpkeep {
     /**
      * Has no effect.
      *
-     * @param value ignored.
-     * @deprecated the fallback is always the snapshot of one cleaning cycle ago.
+     * @deprecated the fallback is always the snapshot of the previous cleaning cycle.
      */
     @Deprecated
     public void logStart(final LongSupplier value) {
-        // The fallback no longer depends on where the log starts.
+        // The choice of the fallback does not depend on where the log starts.
     }
 
     /**
-     * Whether a step of a compaction is in progress.
+     * Returns true if a compaction step is in progress.
      *
-     * @return as {@link #isRewriting()}.
-     * @deprecated use that.
+     * @deprecated use {@link #isRewriting()}.
      */
     @Deprecated
     public boolean isMerging() {
@@ -440,9 +376,9 @@ public final class SnapshotUpkeep {
     }
 
     /**
-     * Gives up the step of a compaction in progress.
+     * Cancels the running compaction step.
      *
-     * @deprecated a snapshot does that by itself; {@code compact(0)} ends a compaction.
+     * @deprecated starting a snapshot cancels the step automatically, and {@code compact(0)} ends a compaction.
      */
     @Deprecated
     public void cancelMerge() {
@@ -459,7 +395,7 @@ public final class SnapshotUpkeep {
         }
     }
 
-    /** An element of a chain is about to be received. Removes the parts of earlier transfers that this chain does not continue. */
+    /** Prepares to receive one snapshot of a chain. Deletes the bases left by earlier, unfinished transfers that this chain does not use. */
     void onArriving(final SnapshotManifest manifest, final SnapshotManifest base, final long topIndex, final boolean isTop) {
         final Set<SnapshotManifest> continued = new HashSet<>();
         for (SnapshotManifest element = base; element != null; element = element.isIncremental() ? shelf.catalog.base(element) : null) {
@@ -497,9 +433,9 @@ public final class SnapshotUpkeep {
     }
 
     /**
-     * Removes one of the snapshots that were set aside as damaged, to make room. Call it only while the intact ones and the log restore the state.
+     * Deletes one quarantined snapshot to free space. Call it only if the intact snapshots and the log can restore the state.
      *
-     * @return false if there is none.
+     * @return false if there was none to delete.
      */
     public boolean removeDamaged() {
         for (final String name : shelf.damaged) {
@@ -511,7 +447,7 @@ public final class SnapshotUpkeep {
         return false;
     }
 
-    /** A damaged one is of interest until as many whole ones as are kept anyway are newer. */
+    /** Returns true if a quarantined snapshot may be deleted, because at least the retained number of newer snapshots exist. */
     private boolean isOutlived(final String name) {
         final long index = SnapshotNames.index(name.substring(0, name.length() - SnapshotNames.DAMAGED.length()));
         int newer = 0;
@@ -527,7 +463,7 @@ public final class SnapshotUpkeep {
             removedCount++;
         } else {
             givenUp.add(name);
-            // It may still be there, or come back after a power loss: its base must not go first.
+            // The snapshot may still exist, or reappear after a power loss, so its bases must not be deleted before it.
             final SnapshotManifest manifest = shelf.catalog.get(name);
             final List<SnapshotManifest> chain = manifest == null ? null : shelf.catalog.chain(manifest);
             if (chain != null) {
@@ -567,7 +503,7 @@ public final class SnapshotUpkeep {
 
     private int rewriteSlice(final long nowNs) {
         if (!rate.allows(nowNs)) {
-            // A slice ahead of the rate leaves no debt.
+            // The rate limit is suspended, so this early slice must not delay later ones.
             rate.reset();
         }
         final SnapshotManifest top = rewrite.top();

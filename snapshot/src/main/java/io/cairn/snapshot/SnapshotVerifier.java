@@ -22,10 +22,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks snapshots to the last byte without a store, so that it can look at the directory of a running node: manifest, every page, every byte
- * between pages, every block of every other file, files that should not be there, and the base of an increment.
+ * Verifies snapshots without opening a store, so it can inspect the directory of a running node. It checks the manifest, every page, the padding
+ * between pages, every block of the other files, unexpected files, and the base of an incremental snapshot.
  *
- * <p>Reads only. Any thread, one at a time.
+ * <p>It never writes. Any thread may use it, but only one at a time.
  */
 public final class SnapshotVerifier {
     private static final int CATALOG_ATTEMPTS = 2;
@@ -33,11 +33,7 @@ public final class SnapshotVerifier {
     private final StorageIo io;
     private final ReadPace pace;
 
-    /**
-     * Over a port.
-     *
-     * @param io where files are.
-     */
+    /** Creates a verifier that reads files through {@code io}. */
     public SnapshotVerifier(final StorageIo io) {
         this(io, ReadPace.NONE);
     }
@@ -47,12 +43,7 @@ public final class SnapshotVerifier {
         this.pace = pace;
     }
 
-    /**
-     * Published snapshots of a directory, readable or not.
-     *
-     * @param dir the snapshot directory.
-     * @return their names, oldest first.
-     */
+    /** Returns the names of the published snapshots in a directory, oldest first, whether or not they are readable. */
     public List<String> names(final Path dir) {
         final List<String> names = new ArrayList<>();
         for (final String name : io.list(dir)) {
@@ -64,10 +55,8 @@ public final class SnapshotVerifier {
     }
 
     /**
-     * Finds out from the manifests alone which directories can be restored.
-     *
-     * @param dir the snapshot directory.
-     * @return what they are. One that is neither restorable nor a part has an unreadable manifest, or lacks a directory that it needs.
+     * Determines from the manifests alone which snapshots in a directory can be restored. A snapshot that is absent from the result has an unreadable
+     * manifest or a missing base.
      */
     public Survey survey(final Path dir) {
         final SnapshotCatalog catalog = readCatalog(dir, false);
@@ -85,21 +74,18 @@ public final class SnapshotVerifier {
     }
 
     /**
-     * The directories of {@link #names}, by what they are good for.
+     * Classifies the snapshots of a directory.
      *
-     * @param oldestNeeded for each restorable snapshot, the oldest directory of its chain; its own name if it is a full one.
-     * @param parts        those that only hold pages of newer snapshots, because older files that they needed were cleaned away.
+     * @param oldestNeeded maps each restorable snapshot to the oldest snapshot of its chain; a full snapshot maps to itself.
+     * @param parts the snapshots that only hold pages for newer ones, because cleaning has deleted their own bases.
      */
     public record Survey(Map<String, String> oldestNeeded, Set<String> parts) {
     }
 
     /**
-     * Reads a manifest.
+     * Reads the manifest of the named snapshot in the snapshot directory {@code dir}.
      *
-     * @param dir  the snapshot directory.
-     * @param name of the snapshot.
-     * @return the manifest.
-     * @throws SnapshotException with file and offset if it is damaged.
+     * @throws SnapshotException if the manifest is damaged; the message gives the file and offset.
      */
     public SnapshotManifest manifest(final Path dir, final String name) {
         final Findings findings = new Findings(name);
@@ -115,12 +101,11 @@ public final class SnapshotVerifier {
     }
 
     /**
-     * Reads the manifest of the snapshot that the findings name.
+     * Reads the manifest in a snapshot's own directory {@code dir}, and checks that its name matches that of {@code findings}.
      *
-     * @param dir of that snapshot.
-     * @return null if it is damaged.
-     * @throws SnapshotException if it is intact, but of another format.
-     * @throws StorageException  if it cannot be read, for a reason that may pass.
+     * @return the manifest, or null if it is damaged.
+     * @throws SnapshotException if the manifest is intact but has an unsupported format.
+     * @throws StorageException if the read fails with an error that may be transient.
      */
     static SnapshotManifest readManifest(final StorageIo io, final Path dir, final Findings findings) {
         try {
@@ -142,12 +127,10 @@ public final class SnapshotVerifier {
     }
 
     /**
-     * Checks every byte of every file of a snapshot, and that what it is built on is there. The base's own files are checked when the base is
-     * verified.
+     * Verifies every byte of the named snapshot in {@code dir}, and checks that its bases exist. The files of the bases are not verified.
      *
-     * @param dir  the snapshot directory.
-     * @param name of the snapshot.
-     * @return what is wrong, which may be that a file cannot be read now; empty if it is intact, or if a running node removed it meanwhile.
+     * @return the problems found, including read errors. The list is empty if the snapshot is intact, or if a running node deleted it during the
+     *     check.
      */
     public List<SnapshotFinding> verify(final Path dir, final String name) {
         final Findings findings = new Findings(name);
@@ -163,7 +146,7 @@ public final class SnapshotVerifier {
         return io.exists(dir.resolve(name)) ? SnapshotFinding.of(findings) : List.of();
     }
 
-    /** As {@link #verify}, but finds only damage: files that do not belong there are ignored, and an error that may pass is thrown. */
+    /** Like {@link #verify}, but reports only damage: it ignores unexpected files, and throws errors that may be transient. */
     List<SnapshotFinding> findDamage(final Path dir, final String name) {
         final Findings findings = new Findings(name);
         final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
@@ -183,12 +166,10 @@ public final class SnapshotVerifier {
     }
 
     /**
-     * As {@link #verify}, and every byte of what the snapshot is built on, without which it cannot be restored.
+     * Like {@link #verify}, but also verifies every byte of the snapshot's bases.
      *
-     * @param dir   the snapshot directory.
-     * @param name  of the snapshot.
-     * @param known findings by name, of what was checked before; what is checked now is added, so that a base is read once for all built on it.
-     * @return what is wrong; empty if it can be restored, or is an intact part of newer snapshots.
+     * @param known the findings of snapshots verified earlier, by name. New results are added, so that a shared base is read only once.
+     * @return the problems found. The list is empty if the snapshot is restorable, or is intact and only holds pages for newer snapshots.
      */
     public List<SnapshotFinding> verifyChain(final Path dir, final String name, final Map<String, List<SnapshotFinding>> known) {
         final List<SnapshotFinding> found = new ArrayList<>(findings(dir, name, known));
@@ -209,7 +190,7 @@ public final class SnapshotVerifier {
         return known.computeIfAbsent(name, unknown -> verify(dir, unknown));
     }
 
-    /** Null for a full one, and where the manifest cannot be read, which is a finding already. */
+    /** Returns the name of a snapshot's base, or null if it is a full snapshot or its manifest is unreadable, which has been reported already. */
     private static String base(final SnapshotCatalog catalog, final String name) {
         final SnapshotManifest manifest = catalog.get(name);
         if (manifest == null || !manifest.isIncremental()) {
@@ -219,7 +200,7 @@ public final class SnapshotVerifier {
         return base == null ? manifest.base().orElseThrow().name() : base.name();
     }
 
-    /** The snapshots of a directory whose manifests this program can read. If strict, an error that may pass is thrown. */
+    /** Builds a catalog of the snapshots whose manifests this build can read. If {@code isStrict}, errors that may be transient are thrown. */
     private SnapshotCatalog readCatalog(final Path dir, final boolean isStrict) {
         final SnapshotCatalog catalog = new SnapshotCatalog();
         for (final String name : names(dir)) {
@@ -229,7 +210,7 @@ public final class SnapshotVerifier {
                     catalog.add(manifest);
                 }
             } catch (final SnapshotException ignore) {
-                // It has a newer format, which verifying that snapshot reports.
+                // The snapshot has a newer format. That is reported when the snapshot itself is verified.
             } catch (final StorageException e) {
                 if (isStrict) {
                     throw e;
@@ -241,9 +222,9 @@ public final class SnapshotVerifier {
     }
 
     /**
-     * Checks every file that a manifest names, wherever its directory is, and that what it is built on is among the snapshots.
+     * Verifies every file that the manifest lists in {@code dir}, and checks that the snapshot's bases exist in {@code snapshots}.
      *
-     * @param mayBePart true if its chain may be incomplete although no newer snapshot is there yet.
+     * @param mayBePart true to accept an incomplete chain even though no newer snapshot exists yet.
      */
     void checkFiles(final Path snapshots, final Path dir, final SnapshotManifest manifest, final Findings findings, final boolean mayBePart) {
         try {
@@ -305,14 +286,14 @@ public final class SnapshotVerifier {
         }
     }
 
-    /** Pages that are live but not stored must be live in the base. */
+    /** Checks that every live page that the snapshot does not store itself is live in its base. */
     private void checkInherited(final Path dir, final SnapshotManifest base, final ChainElement element) {
         try (PageIndex index = PageIndex.load(io, dir.resolve(base.name()), base.layout(), new Findings(base.name()))) {
             if (index != null) {
                 PageCheck.checkInherited(element, index);
             }
         } catch (final StorageException e) {
-            // A base that is damaged, or was removed meanwhile, is no damage of this snapshot.
+            // A damaged or just-deleted base does not count as damage to this snapshot.
             FileBytes.requireDamage(io, dir.resolve(base.name()), e);
         }
     }

@@ -20,40 +20,38 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes one snapshot from a pinned root in bounded slices and publishes it. Made by {@link SnapshotStore#begin}.
+ * Writes one snapshot from a pinned root in bounded slices, and publishes it. Created by {@link SnapshotStore#begin}.
  *
- * <p>The live pages are found from the lifetimes that the arena records, then written in ascending order of id straight
- * from page memory, so that the file grows from front to back whatever the shape of the trees. The pages that {@link Cleaning} copies from older
- * files are interleaved with them.
+ * <p>The writer finds the live pages from the page lifetimes that the arena records. It writes them in ascending id order, so the file is written
+ * sequentially whatever the shape of the trees. Pages that {@link Cleaning} copies from older files are merged into the same order.
  *
- * <p>Owner: the Snapshotter; {@link #state()}, {@link #bytesWritten()}, {@link #bytesExpected()} may be read and {@link #requestCancel()} be called
- * by any thread.
+ * <p>Runs on the Snapshotter. Any thread may call {@link #state()}, {@link #bytesWritten()}, {@link #bytesExpected()} and {@link #requestCancel()}.
  */
 public final class SnapshotWriter {
-    /** Where it stands. */
+    /** The phases of writing a snapshot. */
     public enum State {
-        /** Finding the pages that belong to the root. */
+        /** The writer is finding the pages that belong to the pinned root. */
         WALKING,
-        /** Writing pages. */
+        /** The writer is writing pages. */
         PAGES,
-        /** Writing the machine's own files. */
+        /** The writer is writing the state machine's own files. */
         MACHINE,
-        /** Waiting for the index to be durable, then forcing and publishing. */
+        /** The writer waits until the snapshot's index is durable in the log, then fsyncs and publishes the snapshot. */
         PUBLISHING,
-        /** It is published and durable. */
+        /** The snapshot is published and durable. */
         PUBLISHED,
-        /** It failed and left nothing; {@link #failure()} says why. */
+        /** The snapshot failed and its files were deleted; see {@link #failure()}. */
         FAILED,
-        /** It was cancelled and left nothing. */
+        /** The snapshot was cancelled and its files were deleted. */
         CANCELLED
     }
 
-    /** Page ids whose lifetime one duty cycle looks at: about a tenth of a millisecond. */
+    /** How many page lifetimes one duty cycle checks, which takes about 0.1 ms. */
     private static final int SCAN_PAGES = 16_384;
-    /** Dropped pages that one duty cycle reads. */
+    /** How many pages of dropped trees one duty cycle reads. */
     private static final int WALK_PAGES = 512;
 
-    /** What a visited page counts for the rate limit: the walk pauses like the writing does, and leaves the core to others most of the time. */
+    /** The bytes charged to the rate limit for each visited page, so that finding the pages is throttled too and does not occupy a core. */
     private static final int WALK_BYTES = 256;
 
     private final Listener listener;
@@ -61,7 +59,7 @@ public final class SnapshotWriter {
     private final SnapshotBuffers buffers;
     private final ChainUpkeep upkeep;
     private final SnapshotRequest request;
-    /** What the state descends from, the top first; null for a full snapshot. */
+    /** The base chain, newest snapshot first, or null if the snapshot must be a full one. */
     private final List<SnapshotManifest> chain;
     private final Pacer rate;
     private final PageProvider provider = this::copyPage;
@@ -69,14 +67,14 @@ public final class SnapshotWriter {
     private int nextPageId;
     private SnapshotBuild build;
     private PageEncoder encoder;
-    /** Null if no file is read. */
+    /** Null unless the snapshot may copy pages from older files. */
     private Cleaning cleaning;
     private boolean isFull;
     private boolean isCleaning;
     private int storedPages;
     private int changedPagesLeft;
     private long copiedBytesLeft;
-    /** Null where the arena has no cache, and once the pages are written. */
+    /** Null if the arena has no page cache, and after all pages have been written. */
     private RetiredPageRelease retired;
     private UnwrittenPages unwritten;
     private PageArena arena;
@@ -102,10 +100,10 @@ public final class SnapshotWriter {
     }
 
     /**
-     * One slice of work. Failures of the disk end in {@link State#FAILED}; they are not thrown.
+     * Performs one slice of work. I/O failures are not thrown; they move the writer to {@link State#FAILED}.
      *
-     * @param nowNs monotonic time, for the rate limit.
-     * @return bytes written, or 1 for other work; 0 when the rate limit says to wait, when the index is not durable yet, or when it is done.
+     * @param nowNs the monotonic time, for the rate limit.
+     * @return the bytes written, or 1 for other work. 0 if the writer is done, or is waiting for the rate limit or for its index to become durable.
      */
     public int doWork(final long nowNs) {
         if (isDone()) {
@@ -128,7 +126,7 @@ public final class SnapshotWriter {
             final long copiedBefore = copiedBytesLeft;
             final int work = step();
             listener.onWritten(bytesWritten - before);
-            // Changed pages count with their size in memory, because compressing them takes processor time.
+            // Changed pages are charged at their uncompressed size, because compressing them takes CPU time.
             rate.spent(switch (begun) {
                 case WALKING -> WALK_PAGES * WALK_BYTES;
                 case PAGES -> (long)(changedBefore - changedPagesLeft) * arena.pageSize() + copiedBefore - copiedBytesLeft;
@@ -142,9 +140,8 @@ public final class SnapshotWriter {
     }
 
     /**
-     * When the rate limit lets the next slice go.
-     *
-     * @return monotonic time of {@link #doWork}'s clock, ns; meaningful while it says to wait.
+     * Returns the time, on the clock passed to {@link #doWork}, at which the rate limit allows the next slice. Meaningful only while the writer is
+     * throttled.
      */
     public long nextWorkNs() {
         return rate.nextNs();
@@ -154,79 +151,59 @@ public final class SnapshotWriter {
         return !context.isUnthrottled() && !rate.allows(nowNs);
     }
 
-    /** Gives up and removes everything written; harmless when done. */
+    /** Aborts the snapshot and deletes its files. Does nothing if the writer is done. */
     public void cancel() {
         if (!isDone()) {
             end(State.CANCELLED);
         }
     }
 
-    /** Asks the Snapshotter to {@link #cancel()} at its next duty cycle. Any thread. */
+    /** Makes the next {@link #doWork} cancel the snapshot. Thread-safe. */
     public void requestCancel() {
         cancelRequested = true;
     }
 
-    /**
-     * Where it stands. Any thread.
-     *
-     * @return the state.
-     */
+    /** Returns the current phase. Thread-safe. */
     public State state() {
         return state;
     }
 
-    /**
-     * Published, failed or cancelled. Any thread.
-     *
-     * @return true if there is nothing left to do.
-     */
+    /** Returns true if the snapshot was published, failed or was cancelled. Thread-safe. */
     public boolean isDone() {
         final State current = state;
         return current == State.PUBLISHED || current == State.FAILED || current == State.CANCELLED;
     }
 
-    /**
-     * What was published.
-     *
-     * @return empty unless {@link State#PUBLISHED}.
-     */
+    /** Returns the manifest of the published snapshot, or empty unless the state is {@link State#PUBLISHED}. */
     public Optional<SnapshotManifest> manifest() {
         return Optional.ofNullable(published);
     }
 
-    /**
-     * Why it failed.
-     *
-     * @return null unless {@link State#FAILED}.
-     */
+    /** Returns the cause of the failure, or null unless the state is {@link State#FAILED}. */
     public SnapshotException failure() {
         return failure;
     }
 
-    /**
-     * Bytes written so far. Any thread.
-     *
-     * @return bytes.
-     */
+    /** Returns the bytes written so far. Thread-safe. */
     public long bytesWritten() {
         return bytesWritten;
     }
 
     /**
-     * An estimate of the bytes that it will write in all; the machine's own files come on top. Any thread.
-     *
-     * @return bytes; 0 while walking.
+     * Estimates the total bytes of pages to be written, excluding the state machine's own files. Returns 0 during {@link State#WALKING}. Thread-safe.
      */
     public long bytesExpected() {
         return bytesExpected;
     }
 
-    /** Null before its files are begun, and once they are published. */
+    /** Returns the snapshot's name, or null before its files are created and after it is published. */
     String name() {
         return build == null ? null : build.name();
     }
 
-    /** About the most that the pages which are not written yet can take. Those of a full snapshot are mostly as large as they were before. */
+    /**
+     * Estimates an upper bound on the size of the pages not yet written. A full snapshot is assumed to compress about as well as the previous one.
+     */
     long bytesLeftMax() {
         if (state != State.PAGES) {
             return 0;
@@ -235,12 +212,12 @@ public final class SnapshotWriter {
         return isFull ? Math.min(rawBytes, Math.max(0, bytesExpected - bytesWritten) / 2 * 3) : rawBytes + Math.max(0, copiedBytesLeft);
     }
 
-    /** Whether it writes every page from memory; false while it walks. */
+    /** Returns true if this is a full snapshot. Always false during {@link State#WALKING}. */
     boolean isFull() {
         return isFull;
     }
 
-    /** What it copies from older files. */
+    /** Returns how many bytes this snapshot copies from older files. */
     long copiedBytes() {
         return cleaning == null ? 0 : cleaning.copiedBytes();
     }
@@ -265,7 +242,7 @@ public final class SnapshotWriter {
                 if (written < 0) {
                     CloseHelper.close(retired);
                     retired = null;
-                    // A cache is told at the publication where the pages are, and must not be closed before.
+                    // A cached arena keeps its pin, because it learns the new page locations at publication and must not be closed before then.
                     if (!arena.memory().evicts()) {
                         request.pin.release();
                     }
@@ -306,7 +283,7 @@ public final class SnapshotWriter {
         return (int)Math.max(1, Math.min(Integer.MAX_VALUE, machine.bytesWritten() - before));
     }
 
-    /** Finds some more live pages, and which of them are newer than the base; true when all are found. */
+    /** Scans the next range of page ids for live pages and for those changed since the base. Returns true once the scan is complete. */
     private boolean walkSlice() {
         final FrozenRoot root = request.pin.root();
         if (pages == null) {
@@ -337,7 +314,7 @@ public final class SnapshotWriter {
         return false;
     }
 
-    /** Decides what is stored, and begins the files. */
+    /** Chooses between a full and an incremental snapshot, selects the pages to store, and creates the files. */
     private void open() {
         final FrozenRoot root = request.pin.root();
         final PageBitmap live = buffers.live();
@@ -432,7 +409,7 @@ public final class SnapshotWriter {
         try {
             closeMachineSnapshot();
         } catch (final RuntimeException ignore) {
-            // It was abandoned; the machine's next snapshot does not depend on it.
+            // The machine snapshot is being discarded, and the next one does not depend on it.
         }
         listener.onDone();
     }
@@ -444,18 +421,18 @@ public final class SnapshotWriter {
         }
     }
 
-    /** The store's side of a writer; no method throws. */
+    /** Callbacks from a writer to its store. Implementations must not throw. */
     interface Listener {
-        /** After {@link #onDone}: it has failed after it began to read the files of its chain. */
+        /** Called after {@link #onDone} if the snapshot failed after it had started reading its base chain. */
         void onCleaningFailed(RuntimeException cause);
 
-        /** A slice was written. */
+        /** Called after each slice with the bytes written. */
         void onWritten(long bytes);
 
-        /** It is published and durable. */
+        /** Called once the snapshot is published and durable. */
         void onPublished(SnapshotManifest manifest);
 
-        /** It is published, failed or cancelled, and has let go of everything. */
+        /** Called once the writer has published, failed or been cancelled, and has released its resources. */
         void onDone();
     }
 }

@@ -30,7 +30,7 @@ final class StoreInstalls {
         if (topIndex < newestIndex || topIndex == newestIndex && (base == null || base != shelf.catalog.newest())) {
             throw new SnapshotException("there is a snapshot of index " + newestIndex + " already, " + manifest.name() + " would add nothing");
         }
-        // One that was set aside under this name is what the one that comes replaces.
+        // Quarantine rejected snapshots first, because the incoming one may replace a damaged one with the same name.
         shelf.renameRejected(-1);
         try {
             if (shelf.directory.isInUse(manifest.name())) {

@@ -44,7 +44,7 @@ final class StoreWrites {
             throw new SnapshotException(refusal);
         }
         try {
-            // A damaged snapshot with a higher index would be preferred to this one at the next start.
+            // Quarantine damaged snapshots with a higher index, or the next start would prefer them to this one.
             shelf.renameRejected(request.index);
             upkeep.cancelRewrite();
             cached.onBegun(request.tables.arena());

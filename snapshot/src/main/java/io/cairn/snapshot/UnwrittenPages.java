@@ -5,7 +5,8 @@ import io.cairn.snapshot.format.PageBitmap;
 import java.util.function.IntPredicate;
 
 /**
- * The pages that a snapshot has yet to read from memory. Only these need a copy before they change. The Snapshotter advances it; any thread tests it.
+ * The pages that a snapshot has not read from memory yet. Only these must be copied before they are modified. The Snapshotter advances the set, and
+ * any thread may test it.
  */
 final class UnwrittenPages implements IntPredicate {
     private final PageBitmap stored;
@@ -15,7 +16,7 @@ final class UnwrittenPages implements IntPredicate {
         this.stored = stored.copy();
     }
 
-    /** All pages below this one have been read. */
+    /** Records that the snapshot has read all pages with a lower id. */
     void advanceTo(final int pageId) {
         firstPageId = pageId;
     }

@@ -1,8 +1,8 @@
 /**
- * A pinned version of the state as checked files, and back: full and incremental snapshots, written in the background, published atomically,
- * verified to the last byte, restored with page ids and epochs kept, retained with what their chains need.
+ * Full and incremental snapshots of a paged state. Snapshots are written in the background, published atomically, fully checksummed, and restored
+ * with their original page ids and epochs.
  *
- * <p>All file access goes through {@link io.cairn.wal.io.StorageIo}; time is an argument; nothing here starts a thread unless
- * {@link io.cairn.snapshot.SnapshotContext#readThreads(int)} asks for it. The bytes are described in {@code docs/formats/snapshot.md}.
+ * <p>All file access goes through {@link io.cairn.wal.io.StorageIo}, and the caller supplies the time. No thread is started unless
+ * {@link io.cairn.snapshot.SnapshotContext#readThreads(int)} is above 1. The file format is described in {@code docs/formats/snapshot.md}.
  */
 package io.cairn.snapshot;

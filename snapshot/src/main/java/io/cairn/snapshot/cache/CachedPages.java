@@ -24,7 +24,9 @@ import static io.cairn.snapshot.cache.PageLocations.EXTENT_MASK;
 import static io.cairn.snapshot.cache.PageLocations.EXTENT_SHIFT;
 
 /**
- * The page table of one arena: for each page id its frame, or that it is on disk. Every change of an entry is one compare-and-set.
+ * The page table of one arena. It maps each page id to a cache frame, or marks the page as absent. Every update of an entry is a single
+ * compare-and-set.
+ *
  * <pre>
  *   in a frame   address | state | referenced     CLEAN     a snapshot file holds these bytes: may be evicted
  *                                                 DIRTY     live, and in no snapshot
@@ -35,13 +37,15 @@ import static io.cairn.snapshot.cache.PageLocations.EXTENT_SHIFT;
  *   absent       negative: sequence | VOID        on disk, or without content
  *                                   | TRIED       evicted at the end of its {@link Probation}
  * </pre>
- * A thread that misses reads the page itself and installs it only if the entry is still the one it saw. Absent entries never repeat, so the bytes of
- * an earlier use of the id cannot be installed. Threads that miss the same page do not wait for each other.
- * <p>
- * The arena's writer changes states; the thread of the snapshot store makes pages clean and owns {@link PageLocations}; any thread reads and evicts.
+ *
+ * <p>On a miss, a thread reads the page itself and installs it only if the entry is unchanged. Each absent entry has a unique sequence number, which
+ * prevents installing the bytes of an earlier use of the id (ABA). Threads that miss the same page do not wait for each other.
+ *
+ * <p>The arena's writer changes page states. The snapshot store's thread marks pages clean and owns {@link PageLocations}. Any thread may read and
+ * evict.
  */
 public final class CachedPages implements PageMemory, MissTimes {
-    /** Page ids that are added at a time. */
+    /** The number of page ids by which the table grows at a time. */
     public static final int EXTENT_PAGES = PageLocations.EXTENT_PAGES;
 
     private static final long REFERENCED = 1;
@@ -58,13 +62,13 @@ public final class CachedPages implements PageMemory, MissTimes {
     private static final int SEQUENCE_SHIFT = 3;
     private static final int WARM_PAGES = 128;
     private static final int WARM_STEPS = 16_384;
-    /** For the JDK's file I/O, and for loading classes at the first miss. */
+    /** Stack space that a miss needs for the JDK's file I/O, and for class loading on the first miss. */
     private static final int MISS_STACK_FRAMES = 5;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
     private static final long ENTRIES_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
     private static final Outlined<CachedPages> REFERENCE = CachedPages::reference;
 
-    /** The guard of a batch, and the cells of {@link #batch}, which lie away from what other threads read. */
+    /** The guard value returned inside a batch, followed by the indexes into {@link #batch}, which is padded against false sharing. */
     private static final int BATCH_GUARD = -1;
     private static final int THREAD = 16;
     private static final int DEPTH = 17;
@@ -77,7 +81,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     private final long[] batch = new long[COUNT + 16];
     private final AtomicLong sequence = new AtomicLong();
     private final AtomicLong dirty = new AtomicLong();
-    /** Written by the arena's writer only. */
+    /** Counts page allocations and modifications. Only the arena's writer updates it. */
     private final AtomicLong changes = new AtomicLong();
     private final AtomicLong frees = new AtomicLong();
     private final AtomicLong retained = new AtomicLong();
@@ -111,12 +115,12 @@ public final class CachedPages implements PageMemory, MissTimes {
         return dirty.get() * pool.pageSize;
     }
 
-    /** Pages that were allocated or changed, each once per epoch, since the arena was made. */
+    /** Returns the cumulative size of the pages allocated or changed in this arena, counting each once per epoch. */
     public long changedBytes() {
         return changes.get() * pool.pageSize;
     }
 
-    /** Grows whenever a page may have stopped needing its file. */
+    /** Returns a counter that increases whenever a page may have stopped needing its file. */
     long changeCount() {
         return changes.get() + frees.get();
     }
@@ -125,7 +129,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         return retained.get() * pool.pageSize;
     }
 
-    /** Frames of old page versions, whether a snapshot holds them or not. */
+    /** Returns the number of frames that hold old page versions, whether or not those are also in a snapshot. */
     public long retiredPages() {
         return retired.get();
     }
@@ -182,7 +186,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** As {@link #load}, for an operation that waits for the page. */
+    /** Calls {@link #load} for an operation that is waiting for the page, and records the miss. */
     private long miss(final int pageId, final long entry) {
         pool.misses.increment();
         final Span span = pool.readSpans.begin();
@@ -198,9 +202,9 @@ public final class CachedPages implements PageMemory, MissTimes {
         return frame;
     }
 
-    /** @return the frame; 0 if the entry has changed meanwhile. */
+    /** Reads a page into a new frame. Returns the frame, or 0 if another thread changed the entry first. */
     private long load(final int pageId, final long entry) {
-        // An overflow further on would lose a frame or a descriptor. A batch is run by a thread whose stack was checked for all of it.
+        // A stack overflow during the read would leak a frame or a file descriptor, so check the stack first. A batch checks it once, when it starts.
         if (!isInBatch(threadId())) {
             StackProbe.require(MISS_STACK_FRAMES, pageId);
         }
@@ -228,7 +232,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** @return true if the verified page is at the address; false if it could not be read because the entry has changed. */
+    /** Reads and verifies a page at {@code address}. Returns false if the read failed because the entry changed concurrently. */
     private boolean read(final int pageId, final long entry, final long address) {
         return locations.tryRead(pageId, address) || locations.readAgain(pageId, address, () -> entry(pageId) == entry);
     }
@@ -237,7 +241,10 @@ public final class CachedPages implements PageMemory, MissTimes {
         return isBackSoon(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
     }
 
-    /** Whether a cache that kept every page it read would still have had this one. The sequence of an absent entry dates its eviction. */
+    /**
+     * Returns true if the page was evicted from the probation queue so recently that a cache without that queue would still hold it. The sequence
+     * number of an absent entry gives the time of its eviction.
+     */
     private boolean isBackSoon(final long entry) {
         return (entry & TRIED) != 0 && sequence.get() - ((entry & Long.MAX_VALUE) >>> SEQUENCE_SHIFT) < pool.capacityFrames();
     }
@@ -280,7 +287,7 @@ public final class CachedPages implements PageMemory, MissTimes {
                 return;
             }
         }
-        // Nobody else changes an entry without content.
+        // No compare-and-set is needed, because no other thread updates the entry of a page without content.
         ENTRY.setVolatile(table[pageId >>> EXTENT_SHIFT], pageId & EXTENT_MASK, pool.acquire() | DIRTY | REFERENCED);
         count(DIRTY, 1);
     }
@@ -361,7 +368,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** One guard stays open from operation to operation, and is renewed between two of them when a grace period waits for it. */
+    /** Keeps one read guard open across operations. The guard is renewed between two operations if a grace period is waiting for it. */
     @Override
     public void beginBatch() {
         final long threadId = threadId();
@@ -393,7 +400,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    @SuppressWarnings("deprecation") // threadId() needs JDK 19.
+    @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
     private static long threadId() {
         return Thread.currentThread().getId();
     }
@@ -405,9 +412,9 @@ public final class CachedPages implements PageMemory, MissTimes {
         locations.close();
     }
 
-    /** The live pages of a chain are the content of this blank arena. Store's thread. */
+    /** Initializes this empty arena with the live pages of a chain, which all start out on disk. Runs on the store's thread. */
     public void onRestored(final SnapshotChain chain) {
-        // No other thread knows the arena yet.
+        // Plain writes suffice, because no other thread can see the arena yet.
         final long onDisk = absent(0);
         for (int first = 0, word = 0; word < PageBitmap.wordCount(chain.live().pageCount()); first += Long.SIZE, word++) {
             fill(table[first >>> EXTENT_SHIFT], first & EXTENT_MASK, chain.live().word(word), onDisk);
@@ -424,7 +431,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** Puts verified bytes of a restored page into the cache. Any thread. */
+    /** Copies a restored, already verified page into the cache. Thread-safe. */
     public void preload(final int pageId, final long bytes) {
         final long entry = entry(pageId);
         if (isOnDisk(entry)) {
@@ -436,7 +443,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** A snapshot has taken the bytes of a page, and still pins it. The page's next change clears the mark. Store's thread. */
+    /** Flags a page that a snapshot has written and still pins. The page's next modification clears the flag. Runs on the store's thread. */
     public void onWritten(final int pageId) {
         long entry = entry(pageId);
         while (entry > 0 && (entry & STATE) != CLEAN && !replace(pageId, entry, entry | WRITTEN)) {
@@ -444,13 +451,16 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** Files were published that hold pages of a root. Those that have not changed since they were written are clean now. Store's thread. */
+    /**
+     * Records the page locations of a newly published snapshot, and marks clean the pages that have not changed since they were written. Runs on the
+     * store's thread.
+     */
     public void onPublished(final SnapshotChain chain) {
         locations.attach(chain, false, this::markClean);
         forgetUnneeded();
     }
 
-    /** A page of a root that is still pinned is in the fsynced part of its snapshot. If it is retired, it can be evicted now. Store's thread. */
+    /** Makes an old page version evictable once it is in the fsynced part of a snapshot that is still being written. Runs on the store's thread. */
     public void onSynced(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
         final long entry = entry(pageId);
         if (entry > 0 && (entry & (STATE | WRITTEN)) == (RETAINED | WRITTEN)) {
@@ -459,7 +469,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** Evicts the chosen ones of the retired pages that a file holds, although the cache may have room. Store's thread. */
+    /** Evicts the old page versions that are on disk and match {@code isChosen}, even if the cache has room. Runs on the store's thread. */
     public void evictRetired(final IntPredicate isChosen) {
         for (int extent = 0; extent < pageCount >>> EXTENT_SHIFT; extent++) {
             final int first = extent << EXTENT_SHIFT;
@@ -474,14 +484,14 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** Another chain holds the same version of the state as the one that was attached last. Store's thread. */
+    /** Redirects pages to a compacted chain that holds the same state as the chain attached last. Runs on the store's thread. */
     public void onMoved(final SnapshotChain chain) {
         locations.attach(chain, true, pageId -> {
         });
         forgetUnneeded();
     }
 
-    /** Closes the files that no page needs any more. Store's thread. */
+    /** Closes the files that no page needs any more. Runs on the store's thread. */
     void forgetUnneeded() {
         locations.retainIf(pageId -> {
             final long entry = entry(pageId);
@@ -497,10 +507,10 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     /**
-     * Reads the next few restored pages, until all are in memory or the cache is full. Store's thread.
+     * Loads the next few restored pages, until all are in memory or the cache is full. Runs on the store's thread.
      *
-     * @return the amount of work done; 0 at the end.
-     * @throws DamagedPageException as any read.
+     * @return the amount of work done, or 0 once warming is complete.
+     * @throws DamagedPageException if a page is damaged.
      */
     public int warm() {
         if (locations.expandSome()) {
@@ -527,7 +537,10 @@ public final class CachedPages implements PageMemory, MissTimes {
         return pageCount;
     }
 
-    /** The clock hand passes a page: a referenced one gets another round, any other is evicted. Under the pool's lock. */
+    /**
+     * Applies the CLOCK algorithm to one page: clears its reference bit if set, and otherwise evicts it unless it is dirty. The caller holds the
+     * pool's lock.
+     */
     void visit(final int pageId, final boolean isIdleOnly, final LongArrayList unmapped) {
         final long entry = entry(pageId);
         final long state = entry & STATE;
@@ -541,7 +554,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** Under the pool's lock. */
+    /** Evicts a clean page that has reached the end of the probation queue. The caller holds the pool's lock. */
     void evictFromProbation(final int pageId, final LongArrayList unmapped) {
         final long entry = entry(pageId);
         if (entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absent(TRIED))) {
@@ -550,9 +563,10 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     /**
-     * Moves a clean page, as an eviction and a miss that reads the old frame instead of the file. Under the pool's lock, so that frame is not reused.
+     * Moves a clean page to another frame, by evicting it and then installing a copy of the old frame. The caller holds the pool's lock, so the old
+     * frame cannot be reused during the copy.
      *
-     * @return true if the page has taken the new frame.
+     * @return true if the page now uses the new frame.
      */
     boolean move(final int pageId, final long frame, final LongArrayList unmapped) {
         final long entry = entry(pageId);
@@ -574,7 +588,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         unmapped.addLong(entry & ADDRESS);
     }
 
-    /** Under the pool's lock. */
+    /** Removes every page from the table and collects the frames. The caller holds the pool's lock. */
     void unmapAll(final LongArrayList unmapped) {
         final long gone = absent(VOID);
         for (int pageId = 0; pageId < pageCount; pageId++) {
@@ -619,7 +633,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         return Long.MIN_VALUE | sequence.incrementAndGet() << SEQUENCE_SHIFT | flags;
     }
 
-    /** An id that was never used has no content: a reader that lost its pin may ask for any. */
+    /** Returns a page's table entry. An id that was never allocated reads as empty, because a reader that has lost its pin may ask for any id. */
     private long entry(final int pageId) {
         final long[][] extents = table;
         final int index = pageId >>> EXTENT_SHIFT;
@@ -631,7 +645,10 @@ public final class CachedPages implements PageMemory, MissTimes {
         return UnsafeApi.compareAndSetLong(Objects.requireNonNull(table[pageId >>> EXTENT_SHIFT]), offset(pageId), expected, entry);
     }
 
-    /** The frequent accesses use Unsafe, because a VarHandle is slow until C2 has compiled it, and makes every caller expensive to compile. */
+    /**
+     * Returns an entry's offset for Unsafe. Hot paths avoid the VarHandle, which is slow until C2 has compiled it and makes every caller expensive to
+     * compile.
+     */
     private static long offset(final int pageId) {
         return ENTRIES_OFFSET + (long)(pageId & EXTENT_MASK) * Long.BYTES;
     }

@@ -6,18 +6,18 @@ import org.agrona.UnsafeApi;
 import java.nio.Buffer;
 import java.nio.ByteBuffer;
 
-/** Lets a file channel read straight into a frame, so that a miss needs no copy and a thread no direct memory. Any thread. */
+/** Lets a file channel read directly into a cache frame, so that a miss needs no copy and no per-thread direct memory. Thread-safe. */
 final class FrameBuffer {
-    /** The field from which Agrona reads a buffer's address. */
+    /** The offset of the address field in {@link Buffer}, which Agrona also reads. */
     private static final long ADDRESS = UnsafeApi.objectFieldOffset(Buffer.class, "address");
     private static final ByteBuffer TEMPLATE = ByteBuffer.allocateDirect(PageDescriptor.PAGE_SIZE_MAX);
-    /** Holds a JDK type only: a class of Cairn's in an application's thread would keep its class loader alive. */
+    /** Holds only a JDK type, because a Cairn class in an application's thread-local would keep Cairn's class loader alive. */
     private static final ThreadLocal<ByteBuffer> VIEW = ThreadLocal.withInitial(TEMPLATE::duplicate);
 
     private FrameBuffer() {
     }
 
-    /** @return a buffer over those bytes, valid until this thread's next call. */
+    /** Returns a buffer over the given memory, valid until this thread's next call. */
     static ByteBuffer wrap(final long address, final int length) {
         final ByteBuffer view = VIEW.get();
         UnsafeApi.putLong(view, ADDRESS, address);

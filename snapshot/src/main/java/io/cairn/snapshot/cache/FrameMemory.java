@@ -9,10 +9,10 @@ import org.agrona.collections.LongArrayList;
 import java.util.Arrays;
 
 /**
- * Takes the memory of frames from the system, an extent at a time, and returns it a frame at a time. Any thread.
- * <p>
- * The kernel fills the holes of a region that may have huge pages, which would undo the return. So an extent has no huge pages while any of its
- * frames is returned. One that is returned whole is used again like a new one.
+ * Allocates frame memory from the operating system in extents, and releases it frame by frame. Thread-safe.
+ *
+ * <p>The kernel refills holes in a region that is eligible for huge pages, which would undo a release. Huge pages are therefore disabled for an
+ * extent while any of its frames is released. A fully released extent is reused like a new one.
  */
 final class FrameMemory {
     private final ExtentSource source;
@@ -20,9 +20,9 @@ final class FrameMemory {
     private final int pageSize;
     private final boolean hugePages;
     private final LongArrayList returned = new LongArrayList();
-    /** Extents that are returned whole. Their frames are not in the other list. */
+    /** Extents whose frames have all been released. Those frames are not listed in {@link #returned}. */
     private final LongArrayList vacant = new LongArrayList();
-    /** Addresses in ascending order, and how many frames of each are returned. */
+    /** The extent addresses in ascending order. The parallel array counts the released frames of each extent. */
     private long[] extents = new long[0];
     private int[] returnedCounts = new int[0];
     private long nextFresh;
@@ -39,7 +39,7 @@ final class FrameMemory {
         return hugePages;
     }
 
-    /** @return a frame, or 0 if the system has no memory. */
+    /** Returns a frame, or 0 if the operating system has no memory. */
     synchronized long take() {
         if (!returned.isEmpty()) {
             final long frame = returned.removeAt(returned.size() - 1);
@@ -56,7 +56,7 @@ final class FrameMemory {
         return nextFresh - pageSize;
     }
 
-    /** Returns frames that nobody reads any more. Sorts the array. */
+    /** Releases frames to the operating system, and sorts the array. No thread may still be reading them. */
     void release(final long[] frames) {
         Arrays.sort(frames);
         int first = 0;
@@ -69,7 +69,7 @@ final class FrameMemory {
         onReturned(frames);
     }
 
-    /** @return an address with at least so many frames in use at or above it, and few more. */
+    /** Returns an address such that at least {@code frames} resident frames, and not many more, lie at or above it. */
     synchronized long startOfHighest(final long frames) {
         long bytes = frames * pageSize;
         for (int i = extents.length - 1; i >= 0; i--) {
@@ -83,7 +83,7 @@ final class FrameMemory {
         return 0;
     }
 
-    /** Drops the content of every frame, returned or not. They stay readable, as zeros. */
+    /** Releases the memory of all frames. They stay mapped and read as zeros. */
     synchronized void clear() {
         for (final long extent : extents) {
             advise(extent, extentBytes, Advice.DONT_NEED);

@@ -18,32 +18,34 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * The frames of a cache, each the memory of one page, shared by any number of arenas.
+ * The frames of a page cache, shared by any number of arenas. A frame holds one page.
+ *
  * <pre>
  *   free ──acquire──► mapped ──evict──► unmapped ──► waiting for a grace period ──► free ──unused for long──► returned to the system
  * </pre>
- * The frames that go back are those with the highest addresses, and clean pages are moved out of them first. Returning the free frames wherever they
- * lie would split every huge page of the cache.
- * <p>
- * An operation that has begun never waits for a frame: if none can be evicted or reused yet, the pool exceeds its capacity and returns the excess
- * later. The {@link MissThrottle} delays new operations before that happens. Any thread; the lock of this object is never held during I/O.
+ *
+ * <p>The pool releases the frames with the highest addresses, after moving clean pages out of them. Releasing free frames at arbitrary addresses
+ * would split every huge page of the cache.
+ *
+ * <p>An operation that has started never waits for a frame. If none can be evicted or reused yet, the pool exceeds its capacity and releases the
+ * excess later. The {@link MissThrottle} delays new operations before that happens. Thread-safe; the pool's lock is never held during I/O.
  */
 public final class FramePool {
     private static final int RESERVE_FRAMES_MAX = 8192;
     private static final int BATCH_FRAMES_MAX = 128;
-    /** Table entries that one turn of the clock hand passes at most. */
+    /** The maximum number of page table entries that the CLOCK hand scans in one call. */
     private static final int HAND_STEPS_MAX = 16_384;
     private static final int RETURN_FRAMES_MAX = 512;
     private static final int PREFAULT_FRAMES_MAX = 512;
     private static final int AHEAD_BYTES_MAX = 8 << 20;
     private static final int AHEAD_SHARE = 16;
-    /** Memory that stays unused for this long goes back to the system. */
+    /** Memory that stays unused for this long is released to the operating system. */
     private static final long SPARE_WINDOW_NS = TimeUnit.SECONDS.toNanos(8);
 
     final int pageSize;
     final GracePeriods grace = new GracePeriods();
     final MissThrottle throttle = new MissThrottle(grace, this::tryReclaim, MissThrottle.STALL_NS);
-    /** Mapped frames of live pages that no snapshot holds; of retired such pages; of free pages. */
+    /** These three counters track the mapped frames in the states DIRTY, RETAINED and IDLE of {@link CachedPages}. */
     final AtomicLong dirty = new AtomicLong();
     final AtomicLong retained = new AtomicLong();
     final AtomicLong idle = new AtomicLong();
@@ -61,7 +63,7 @@ public final class FramePool {
     private long zeroFrame;
     private int handMember;
     private int handPage;
-    /** How far the pass that empties the highest frames has come. */
+    /** The arena and page id at which the pass that empties the highest frames continues. */
     private int packMember;
     private int packPage;
     private boolean hasWindow;
@@ -95,12 +97,12 @@ public final class FramePool {
         return capacity;
     }
 
-    /** Memory taken from the system. */
+    /** Returns how much memory the pool has taken from the operating system. */
     public synchronized long residentBytes() {
         return resident * pageSize;
     }
 
-    /** What can be read without evicting anything. */
+    /** Returns how many bytes of pages can be loaded without evicting any. */
     public synchronized long roomBytes() {
         return Math.max(0, capacity - reserve - mapped) * pageSize;
     }
@@ -125,12 +127,12 @@ public final class FramePool {
         return evictions;
     }
 
-    /** Of the evicted pages, those that were on {@link Probation}. */
+    /** Returns how many of the evicted pages left through the {@link Probation} queue. */
     public synchronized long probationEvictionCount() {
         return probationEvictions;
     }
 
-    /** @return a frame of zeros that is never written. */
+    /** Adds an arena to the pool, and returns a shared frame of zeros that must never be written. */
     synchronized long register(final CachedPages member) {
         if (zeroFrame == 0) {
             zeroFrame = memory.take();
@@ -142,7 +144,7 @@ public final class FramePool {
         return zeroFrame;
     }
 
-    /** Takes all frames of an arena that closes. The last one returns all memory to the system at once. */
+    /** Reclaims all frames of a closing arena. Closing the last arena releases all memory to the operating system. */
     synchronized void unregister(final CachedPages member) {
         unmap(member::unmapAll);
         members.remove(member);
@@ -159,7 +161,7 @@ public final class FramePool {
         memory.release(free.takeHighFirst(free.size()));
     }
 
-    /** Lets a member remove frames from its table, under the lock. It adds them to the list that it is given. */
+    /** Runs {@code removal} under the pool's lock. It must add each frame that it removes from a page table to the given list. */
     synchronized void unmap(final Consumer<LongArrayList> removal) {
         final int before = unmapped.size();
         removal.accept(unmapped);
@@ -167,7 +169,7 @@ public final class FramePool {
         advance();
     }
 
-    /** @return a frame with any content, counted as mapped. */
+    /** Returns an uninitialized frame and counts it as mapped. */
     synchronized long acquire() {
         if (mapped >= capacity - reserve) {
             evict(false);
@@ -180,7 +182,7 @@ public final class FramePool {
         return frame;
     }
 
-    /** As {@link #acquire}, for a page that was not needed lately. If the cache is full, that page will be among the first to go. */
+    /** Like {@link #acquire}, for a page that was not used recently. If the cache is full, that page will be among the first to be evicted. */
     synchronized long acquireOnProbation(final CachedPages member, final int pageId) {
         final long frame = acquire();
         if (mapped > capacity - reserve - BATCH_FRAMES_MAX) {
@@ -189,26 +191,29 @@ public final class FramePool {
         return frame;
     }
 
-    /** Takes back a frame that was never put into a table. */
+    /** Takes back an acquired frame that was never installed in a page table. */
     synchronized void giveBack(final long frame) {
         mapped--;
         free.add(frame);
     }
 
-    /** @return false if the pool is still short of frames. */
+    /** Frees the frames whose grace period has ended. Returns false if the pool is still short of frames. */
     private synchronized boolean tryReclaim() {
         advance();
         return !isShortOfFrames();
     }
 
-    /** Whether frames that wait for a grace period take most of the reserve. The rest of it is for the operations that have begun. */
+    /**
+     * Returns true if frames waiting for a grace period take up most of the reserve. The rest of the reserve is kept for operations that have already
+     * started.
+     */
     private boolean isShortOfFrames() {
         final int pending = waiting.size() + unmapped.size();
         return pending > BATCH_FRAMES_MAX && mapped + pending > capacity - reserve / 4;
     }
 
     /**
-     * Evicts down to the capacity, faults in memory for new pages, and returns unused memory to the system, a little at a time.
+     * Does a bounded amount of background work: evicts down to the capacity, pre-faults memory for new pages, and releases unused memory.
      *
      * @return the amount of work done.
      */
@@ -220,7 +225,10 @@ public final class FramePool {
         return memory.usesHugePages() ? Math.min(AHEAD_BYTES_MAX / pageSize, mapped / AHEAD_SHARE) : 0;
     }
 
-    /** The first store to a huge page can take milliseconds. This thread makes it, outside the lock, so that no write waits for it. */
+    /**
+     * Touches new frames in the background and outside the lock. The first store to a huge page can take milliseconds, and no write should wait for
+     * it.
+     */
     private int prefault() {
         final long[] frames;
         synchronized (this) {
@@ -243,7 +251,7 @@ public final class FramePool {
         return frames.length;
     }
 
-    /** Frames that take memory and hold no page. */
+    /** Returns the number of resident frames that hold no live page. */
     private long spare() {
         return idle.get() + resident - mapped;
     }
@@ -269,7 +277,7 @@ public final class FramePool {
         return frames.length;
     }
 
-    /** The surplus is the number of frames that were spare during the whole last window. */
+    /** Updates the surplus, which is the number of frames that stayed unused throughout the last time window. */
     private void updateSurplus(final long nowNs) {
         final long spare = Math.max(0, spare() - framesAhead() - Math.min(reserve, BATCH_FRAMES_MAX));
         spareMin = Math.min(spareMin, spare);
@@ -285,7 +293,9 @@ public final class FramePool {
         }
     }
 
-    /** One step towards emptying the highest frames. Those of dirty pages stay until a later window. @return 0 if nothing is left to do. */
+    /**
+     * Performs one step of emptying the highest frames. Frames with dirty pages are skipped until a later window. Returns 0 if nothing is left to do.
+     */
     private int pack() {
         final boolean isSweeping = surplus > free.size() && idle.get() > 0 && unmapped.isEmpty();
         if (isSweeping) {
@@ -324,8 +334,8 @@ public final class FramePool {
     }
 
     /**
-     * Evicts pages on probation, then moves the clock hand over the page tables. An eighth of the capacity is left to clean pages, or every descent
-     * would read branches.
+     * Evicts pages from the probation queue first, then by the CLOCK algorithm. Clean pages keep at least an eighth of the capacity, or every lookup
+     * would have to read branch pages from disk.
      */
     private int evict(final boolean isIdleOnly) {
         if (members.isEmpty() || !isIdleOnly && mapped - dirty.get() - retained.get() <= capacity / 8) {
@@ -352,7 +362,7 @@ public final class FramePool {
         return count;
     }
 
-    /** Frees the frames whose grace period is over, and begins one for those unmapped since. */
+    /** Frees the frames whose grace period has ended, and starts a new grace period for those unmapped since. */
     private void advance() {
         for (int round = 0; round < 2 && waiting.size() + unmapped.size() > 0 && grace.isOver(); round++) {
             for (int i = 0; i < waiting.size(); i++) {

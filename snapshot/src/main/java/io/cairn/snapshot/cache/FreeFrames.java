@@ -3,8 +3,8 @@ package io.cairn.snapshot.cache;
 import org.agrona.collections.LongArrayList;
 
 /**
- * The frames that hold no page, divided at an address: those below it are used first, and the others are to go back to the system. Used under the
- * lock of the {@link FramePool}.
+ * The free frames, split at an address. Frames below it are reused first, and the others are released to the operating system first. Guarded by the
+ * {@link FramePool}'s lock.
  */
 final class FreeFrames {
     static final long UNDIVIDED = Long.MAX_VALUE;

@@ -3,7 +3,9 @@ package io.cairn.snapshot.cache;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Tells when no thread can still use an address that was removed from a page table (sleepable read-copy-update, with two sets of counters).
+ * Determines when no thread can still be using an address that was removed from a page table. This is sleepable read-copy-update (SRCU), with two
+ * sets of counters.
+ *
  * <pre>
  *   reader                                      evictor
  *   r1  p = phase                               e1  remove the address from the table
@@ -11,22 +13,24 @@ import java.util.concurrent.atomic.AtomicLongArray;
  *   r3  start over unless phase is still p      e3  find all counters of p's parity at zero
  *   r4  look addresses up, use them, decrement  e4  reuse the frame
  * </pre>
- * All accesses are volatile. A reader whose r3 follows e2 looks up after e1 and cannot find the address. Any other has done r2 before e2, so e3 sees
- * it. The phase moves on only after e3, so no reader is more than one phase old. Counters are striped by thread, so readers share no cache line.
+ *
+ * <p>All accesses are volatile. If a reader's r3 comes after e2, its lookup comes after e1 and cannot find the address. Otherwise its r2 came before
+ * e2, so e3 sees the reader. The phase advances again only after e3, so no reader is more than one phase old. Counters are striped by thread id to
+ * avoid contention.
  */
 final class GracePeriods {
     private static final int STRIPES = 64;
     private static final int STRIPE_LONGS = 16;
-    /** The low bits of a counter are the open guards, the high bits count all guards ever opened. */
+    /** The low bits of a counter hold the number of open read guards, and the high bits count all guards ever opened. */
     private static final int OPEN_BITS = 20;
     private static final long OPEN_MASK = (1L << OPEN_BITS) - 1;
 
     private final AtomicLongArray counters = new AtomicLongArray((STRIPES + 1) * STRIPE_LONGS);
-    /** By guard: exits that a thread had no stack left for. Guarded by its own monitor. */
+    /** For each counter, the guards that could not be closed because their thread's stack overflowed. Guarded by the array's own monitor. */
     private final int[] abandoned = new int[counters.length()];
     private volatile int phase;
 
-    /** Any thread. @return the guard, which is positive. */
+    /** Opens a read guard and returns its positive handle. Thread-safe. */
     int enter(final long threadId) {
         final int stripe = (1 + ((int)threadId & STRIPES - 1)) * STRIPE_LONGS;
         while (true) {
@@ -36,7 +40,7 @@ final class GracePeriods {
             if (seen == phase) {
                 return guard;
             }
-            // Not exit(): this needs no more stack than the increment did.
+            // Calling exit() would need one more stack frame than the increment did, and could overflow the stack.
             counters.getAndAdd(guard, -1);
         }
     }
@@ -53,12 +57,12 @@ final class GracePeriods {
         return phase;
     }
 
-    /** Whether an open guard keeps the current grace period from ending. */
+    /** Returns true if this open guard is from the previous phase, and so delays the current grace period. */
     boolean isOld(final int guard) {
         return ((guard ^ phase) & 1) != 0;
     }
 
-    /** Under the pool's lock: whether every guard of the phase before has ended. */
+    /** Returns true if all guards of the previous phase have been closed. The caller holds the pool's lock. */
     boolean isOver() {
         final int parity = ~phase & 1;
         for (int stripe = 1; stripe <= STRIPES; stripe++) {
@@ -70,7 +74,7 @@ final class GracePeriods {
         return true;
     }
 
-    /** @return true if no other guard is open on that counter. */
+    /** Closes a counter's abandoned guards, and returns true if no guard remains open on it. */
     private boolean exitAbandoned(final int guard) {
         synchronized (abandoned) {
             if (abandoned[guard] != 0) {
@@ -81,7 +85,7 @@ final class GracePeriods {
         return (counters.get(guard) & OPEN_MASK) == 0;
     }
 
-    /** Under the pool's lock, and only if {@link #isOver()}. */
+    /** Starts a grace period. The caller holds the pool's lock and has checked {@link #isOver()}. */
     void begin() {
         phase = phase + 1;
     }

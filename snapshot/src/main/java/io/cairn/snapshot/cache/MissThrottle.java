@@ -6,21 +6,24 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Delays new operations while their misses would take the cache beyond its capacity.
- * <p>
- * A thread that is descheduled inside a guard keeps all frames that are evicted meanwhile from being reused. A virtual thread that blocks on a
- * monitor during a miss is descheduled until every other runnable one has had its turn, and each of those may block there too. So operations wait,
- * before they open a guard, while the pool is short of frames or many virtual threads are in a miss. Operations that have begun never wait, which
- * lets their guards end.
- * <p>
- * One waiter polls, and the others queue for the monitor of this object. Unlike a lock of {@code java.util.concurrent}, a monitor is released even by
- * a thread whose stack overflows. Any thread.
+ * Delays new operations while their cache misses would push the cache beyond its capacity.
+ *
+ * <p>A thread that is descheduled while holding a read guard prevents the reuse of all frames evicted in the meantime. A virtual thread that blocks
+ * on a monitor during a miss is descheduled until every other runnable one has run, and those may block too. Operations therefore wait, before
+ * opening a guard, while the pool is short of frames or many virtual threads are in a miss. Operations that have started never wait, so their guards
+ * always close.
+ *
+ * <p>One waiter polls, and the others queue on this object's monitor. Unlike a {@code java.util.concurrent} lock, a monitor is released even if the
+ * thread's stack overflows. Thread-safe.
  */
 final class MissThrottle {
-    /** Longer than a virtual thread waits for its turn on a busy host. Then the cache grows, so that one stalled read cannot stop all others. */
+    /**
+     * The maximum wait, longer than a virtual thread's scheduling delay on a busy host. After it the cache grows instead, so that one stalled read
+     * cannot block all others.
+     */
     static final long STALL_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A file read occupies the carrier thread, so more virtual threads than carriers gain nothing by being in a miss. */
+    /** A file read blocks the carrier thread, so allowing many more concurrent misses than carriers gains nothing. */
     private static final int VIRTUAL_MISSES_MAX = Math.max(32, 2 * Runtime.getRuntime().availableProcessors());
     private static final long PAUSE_MIN_NS = TimeUnit.MICROSECONDS.toNanos(20);
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -30,12 +33,15 @@ final class MissThrottle {
     private final BooleanSupplier tryReclaim;
     private final long stallNs;
     private final AtomicInteger virtualMisses = new AtomicInteger();
-    /** Read by every operation, so written only when it changes. Set by a miss and cleared by the waiter; the next miss repairs a lost update. */
+    /**
+     * True while new operations must wait. Every operation reads it, so it is written only when it changes. A miss sets it and the waiter clears it;
+     * the next miss repairs a lost update.
+     */
     private volatile boolean isEngaged;
-    /** The grace period that a waiter gave up on. Nobody waits until it has ended. */
+    /** The grace period during which a waiter timed out. Throttling is off until that period ends. */
     private volatile long stalledPhase = NO_PHASE;
 
-    /** @param tryReclaim frees the frames whose grace period is over, and tells whether the pool has enough now. */
+    /** @param tryReclaim frees the frames whose grace period has ended, and returns true if the pool now has enough. */
     MissThrottle(final GracePeriods grace, final BooleanSupplier tryReclaim, final long stallNs) {
         this.grace = grace;
         this.tryReclaim = tryReclaim;
@@ -62,7 +68,7 @@ final class MissThrottle {
         virtualMisses.decrementAndGet();
     }
 
-    /** Outside any guard. An interrupt does not end the wait, and stays set. */
+    /** Blocks while the throttle is engaged. The caller must not hold a read guard. An interrupt does not end the wait, but its flag is preserved. */
     void await() {
         if (isWaitUseful()) {
             synchronized (this) {

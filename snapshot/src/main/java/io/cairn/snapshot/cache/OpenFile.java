@@ -2,25 +2,25 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.wal.io.StorageFile;
 
-/** A file that an arena reads pages from. Any thread uses the final fields; the others belong to the thread of the snapshot store. */
+/** A file from which an arena reads pages. Any thread may use the final fields; the others belong to the snapshot store's thread. */
 final class OpenFile {
     enum Kind {
         PUBLISHED,
-        /** Of a snapshot that is being written or has failed. */
+        /** The page file of a snapshot that is still being written, or that has failed. */
         UNPUBLISHED,
-        /** Made by a {@link ScratchCopy}. It has no name. */
+        /** An unlinked temporary file written by a {@link ScratchCopy}. */
         SCRATCH
     }
 
     final String snapshot;
     final StorageFile file;
     final Kind kind;
-    /** The pages that are located here, and the length of their records. */
+    /** The number of pages that are read from this file, and the total length of their records. */
     int pages;
     long neededBytes;
-    /** Negative until {@link RemovedFiles} has seen that the file is removed. */
+    /** The file's length, or -1 until {@link RemovedFiles} has noticed that the file was deleted. */
     long lengthBytes = -1;
-    /** A copy moves pages out of it, or into it. */
+    /** True while a {@link ScratchCopy} is moving pages out of this file, or into it. */
     boolean isCopySource;
     boolean isCopyTarget;
     int failedCopies;

@@ -24,44 +24,47 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
- * Where the clean pages of an arena are on disk, and their checksums. A file stays open as long as a page needs it, also after its snapshot was
- * removed, so retention does not have to know about the cache. {@link RemovedFiles} bounds the space that this takes.
- * <p>
- * Changed by the thread of the snapshot store, under the lock of this object. Any thread reads without the lock; a read that meets a page on the move
- * fails its checksum or finds the file closed, and is repeated under the lock.
- * <p>
- * A restore only keeps the chain's indexes, so that it takes no time per page. They are expanded an extent at a time, at its first use or in the
- * background, and all of them before any location changes.
+ * Maps the clean pages of an arena to their file positions and checksums. A file stays open while a page needs it, even after its snapshot is
+ * deleted, so retention can ignore the cache. {@link RemovedFiles} limits the disk space that this holds.
+ *
+ * <p>The snapshot store's thread updates the map under this object's lock, and any thread reads it without the lock. A read that races with a page
+ * move fails its checksum or finds the file closed, and is retried under the lock.
+ *
+ * <p>A restore keeps only the chain's page indexes, so it does no per-page work. They are expanded one extent at a time, on first use or in the
+ * background, and completely before any location changes.
  */
 public final class PageLocations {
     static final int EXTENT_PAGES = 512;
     static final int EXTENT_SHIFT = Integer.numberOfTrailingZeros(EXTENT_PAGES);
     static final int EXTENT_MASK = EXTENT_PAGES - 1;
 
-    /** Attempts under the lock before a page counts as damaged: a device may fail once. */
+    /** The number of reads under the lock before a page counts as damaged, because a device error may be transient. */
     private static final int ATTEMPTS = 2;
     private static final int EXPAND_EXTENTS = 16;
-    /** A read that takes longer came from the device. Only then is a prefetch worth its system call. */
+    /** A read slower than this came from the device rather than the OS page cache. Only then is a prefetch worth its system call. */
     private static final long DEVICE_READ_NS = TimeUnit.MICROSECONDS.toNanos(25);
-    /** Many, because prefetches that work leave no slow read to renew them. */
+    /** The prefetches allowed after each slow read. The number is large because successful prefetches leave no slow reads to renew the credit. */
     private static final int PREFETCHES_PER_DEVICE_READ = 1 << 16;
     private static final int PREFETCHES_REMEMBERED = 256;
 
     private final int pageSize;
     private final List<OpenFile> files = new ArrayList<>();
     private volatile Extent[] extents = new Extent[1];
-    /** Empty once all extents of the restored chain are expanded. */
+    /** The restored chain's page indexes; empty once all extents have been expanded. */
     private volatile List<RestoredFile> restored = List.of();
     private int nextToExpand;
     private volatile Findings damage;
     private volatile boolean isDamaged;
     private boolean closed;
-    /** Racy: a lost update costs one prefetch more or less. */
+    /** How many more prefetches are allowed. Unsynchronized, because a lost update only changes the number of prefetches by one. */
     private int prefetchCredit;
-    /** Places that were prefetched lately, by page id. A put asks on its caller's thread, when it is queued and when it is flushed. Racy too. */
+    /**
+     * Recently prefetched locations, hashed by page id, to skip duplicates: a put prefetches when it is submitted, queued and flushed. Races are
+     * harmless.
+     */
     private final long[] prefetched = new long[PREFETCHES_REMEMBERED];
 
-    /** The page file of a snapshot that is still being written. It is opened when the first page is placed in it. */
+    /** The page file of a snapshot that is still being written. It is opened when the first page location points into it. */
     public static final class UnpublishedFile {
         private final String snapshot;
         private final Supplier<StorageFile> opener;
@@ -78,7 +81,7 @@ public final class PageLocations {
 
     private static final class Extent {
         private final OpenFile[] files = new OpenFile[EXTENT_PAGES];
-        /** See {@link PageRecord}. */
+        /** The file position, encoding and length of each page, packed as described in {@link PageRecord}. */
         private final long[] places = new long[EXTENT_PAGES];
         private final int[] checksums = new int[EXTENT_PAGES];
 
@@ -89,7 +92,7 @@ public final class PageLocations {
             file.neededBytes += PageRecord.length(place);
         }
 
-        /** Takes a page off the account of its file. */
+        /** Subtracts a page from its file's usage counts. */
         void uncount(final int slot) {
             if (files[slot] != null) {
                 files[slot].pages--;
@@ -102,7 +105,7 @@ public final class PageLocations {
         this.pageSize = pageSize;
     }
 
-    /** @return what was found wrong since the last call, or null. Store's thread. */
+    /** Returns the damage found since the last call, or null. Runs on the store's thread. */
     public Findings takeDamage() {
         final Findings found = damage;
         if (found != null) {
@@ -121,9 +124,9 @@ public final class PageLocations {
         }
     }
 
-    /** Takes the live pages of a chain, as the first thing. */
+    /** Initializes the map with the live pages of a restored chain. Must be the first call on this object. */
     synchronized void restore(final SnapshotChain chain) {
-        // No other thread knows the arena yet. If a file does not open, closing the arena frees the indexes so far.
+        // No other thread can see the arena yet. Assigning the list first lets close() free the indexes if opening a later file fails.
         final List<RestoredFile> opened = new ArrayList<>();
         restored = opened;
         for (final ChainElement element : chain.elements()) {
@@ -140,7 +143,7 @@ public final class PageLocations {
         return file;
     }
 
-    /** Expands the next few extents of a restored chain. @return false if none was left. */
+    /** Expands the next few extents of a restored chain. Returns false if none was left. */
     boolean expandSome() {
         if (restored.isEmpty()) {
             return false;
@@ -181,10 +184,10 @@ public final class PageLocations {
     }
 
     /**
-     * Takes the pages that a chain assigns to its elements.
+     * Points each page of a chain at the file that stores it.
      *
-     * @param isMove true to leave out pages that have no location, or one outside the published files: they may have changed since.
-     * @param placed told of each page once it can be read.
+     * @param isMove true to skip pages that are not currently located in a published file, because they may have changed since.
+     * @param placed called for each page once it can be read from its new location.
      */
     synchronized void attach(final SnapshotChain chain, final boolean isMove, final IntConsumer placed) {
         expandAll();
@@ -203,7 +206,9 @@ public final class PageLocations {
         }
     }
 
-    /** A page of a pinned root can be read from the fsynced part of its snapshot, even if that is never published. */
+    /**
+     * Points a page at the fsynced part of a snapshot that is still being written. The page stays readable even if that snapshot is never published.
+     */
     synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
         expandAll();
         if (file.open == null) {
@@ -224,7 +229,7 @@ public final class PageLocations {
         return scratch;
     }
 
-    /** The records of these pages were copied to a file, one after the other from a position on. */
+    /** Points pages at their copies, which lie consecutively in {@code file} starting at {@code position}. */
     synchronized void move(final IntArrayList pageIds, final OpenFile file, final long position) {
         long next = position;
         for (int i = 0; i < pageIds.size() && !closed; i++) {
@@ -243,7 +248,7 @@ public final class PageLocations {
         extent.set(pageId, file, place, checksum);
     }
 
-    /** Forgets the locations of all other pages, and closes the files that have none left. */
+    /** Drops the locations of the pages that fail the predicate, and closes the files that no page needs any more. */
     synchronized void retainIf(final IntPredicate isNeeded) {
         expandAll();
         final Extent[] all = extents;
@@ -275,7 +280,7 @@ public final class PageLocations {
         files.clear();
     }
 
-    /** @return true if the verified page is at the address; false if anything failed. */
+    /** Reads and verifies a page at {@code address} without locking. Returns false on any failure. */
     boolean tryRead(final int pageId, final long address) {
         final long startNs = System.nanoTime();
         final boolean isRead = read(pageId, address, null);
@@ -286,10 +291,10 @@ public final class PageLocations {
     }
 
     /**
-     * After {@link #tryRead} failed.
+     * Retries under the lock after {@link #tryRead} has failed.
      *
-     * @return as there; false only if the page is no longer wanted.
-     * @throws DamagedPageException if it is wanted and cannot be read.
+     * @return true if the page was read, or false if it is no longer wanted.
+     * @throws DamagedPageException if the page is still wanted and cannot be read.
      */
     synchronized boolean readAgain(final int pageId, final long address, final BooleanSupplier isWanted) {
         final OpenFile file = fileOf(pageId);
@@ -338,7 +343,7 @@ public final class PageLocations {
         return failure == null && PageDecoder.read(pageId, place, extent.checksums[pageId & EXTENT_MASK], address, address, pageSize, findings);
     }
 
-    /** Reads a record to an address. @return what went wrong, or null. */
+    /** Reads a page's stored bytes to {@code address}. Returns an error message, or null on success. */
     String readRecord(final StorageFile file, final long place, final long address) {
         final long position = PageRecord.position(place);
         final int length = PageRecord.length(place);

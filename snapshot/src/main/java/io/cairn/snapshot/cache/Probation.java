@@ -3,13 +3,13 @@ package io.cairn.snapshot.cache;
 import org.agrona.collections.LongArrayList;
 
 /**
- * The pages that were last read into a full cache, oldest first. They are evicted before any other, however often they were used meanwhile, so pages
- * that are needed once displace only each other. This is the queue A1in of Johnson and Shasha, <i>2Q</i>, VLDB 1994.
- * <p>
- * An element is only a hint: its page may have been changed, freed or evicted since. Used under the lock of the {@link FramePool}.
+ * A FIFO queue of the pages most recently read into a full cache. They are evicted before all others, however often they were used in the meantime,
+ * so pages that are needed only once displace only each other. This is the A1in queue of Johnson and Shasha, <i>2Q</i>, VLDB 1994.
+ *
+ * <p>An entry is only a hint, because its page may since have been modified, freed or evicted. Guarded by the {@link FramePool}'s lock.
  */
 final class Probation {
-    /** A shorter queue would evict pages before the operations that read them are over. */
+    /** A shorter queue is disabled, because it would evict pages before the operations that read them have finished. */
     private static final int LENGTH_MIN = 64;
 
     private final int length;
@@ -18,14 +18,14 @@ final class Probation {
     private int head;
     private int size;
 
-    /** @param length pages that are left in the queue; it has room for as many again between two evictions. */
+    /** @param length how many pages an eviction leaves in the queue. The queue can grow to twice that between evictions. */
     Probation(final int length) {
         this.length = length < LENGTH_MIN ? 0 : length;
         owners = new CachedPages[2 * this.length];
         pageIds = new int[owners.length];
     }
 
-    /** A page for which there is no room is treated like any other in the cache. */
+    /** Appends a page. If the queue is full, the page is treated like any other cached page instead. */
     void add(final CachedPages owner, final int pageId) {
         if (size < owners.length) {
             final int tail = (head + size++) % owners.length;
@@ -34,7 +34,7 @@ final class Probation {
         }
     }
 
-    /** Evicts the oldest pages until the list of unmapped frames has that size, or the queue its length. */
+    /** Evicts the oldest pages until {@code unmapped} holds {@code unmappedMax} frames or the queue is back at its target length. */
     void evict(final LongArrayList unmapped, final int unmappedMax) {
         for (; size > length && unmapped.size() < unmappedMax; size--) {
             owners[head].evictFromProbation(pageIds[head], unmapped);

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds the files that one arena keeps open after their snapshots were removed.
- * <p>
- * Cleaning moves a page from file to file while it is live, so the pages that a pinned root keeps end up in every file written since. Once such files
- * take more than twice what is needed of them, a {@link ScratchCopy} empties those that are less than half needed. Each copy thus frees at least
- * twice what it writes. If there are too many files, it also empties the smallest. Scratch files count as removed files themselves.
- * <p>
- * Owner: the thread of the snapshot store.
+ * Limits the number and size of the files that one arena keeps open after their snapshots were deleted.
+ *
+ * <p>Cleaning moves live pages from file to file, so the old page versions of a pinned root end up spread over many files. Once these files take more
+ * than twice the bytes that are needed from them, a {@link ScratchCopy} empties those that are less than half needed. Each copy therefore frees at
+ * least twice what it writes. If there are too many files, it also empties the smallest. Scratch files are subject to the same rules.
+ *
+ * <p>Runs on the snapshot store's thread.
  */
 public final class RemovedFiles {
     public static final int FILES_MAX = 16;
@@ -24,7 +24,7 @@ public final class RemovedFiles {
     private static final long INTERVAL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long INTERVAL_MAX_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(5);
-    /** A file that cannot be read stays open until its pages are freed. */
+    /** After this many failed copies, a file is left open until its pages are freed. */
     private static final int FAILED_COPIES_MAX = 3;
 
     private final CachedPages pages;
@@ -36,17 +36,17 @@ public final class RemovedFiles {
     private boolean hasFailed;
     private long failedNs;
 
-    /** What the snapshot store provides. */
+    /** The services that this class needs from the snapshot store. */
     public interface Store {
-        /** Whether the files of a snapshot are deleted, so that closing them frees their space. */
+        /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
         boolean isRemoved(String snapshot);
 
-        /** The most that a scratch file may take now. */
+        /** Returns the disk space currently available for a scratch file. */
         long roomBytes();
 
         int sliceBytes();
 
-        /** A new file without a name. */
+        /** Creates an unlinked temporary file. */
         StorageFile createScratch(long lengthBytes);
 
         void onWritten(long bytes);
@@ -59,7 +59,7 @@ public final class RemovedFiles {
         this.store = store;
     }
 
-    /** A check if one is due, and a slice of a copy. @return the amount of work done. */
+    /** Checks the open files if that is due, and copies one slice if a copy is running. Returns the amount of work done. */
     public int doWork(final long nowNs) {
         try {
             final long intervalNs = Math.max(INTERVAL_MIN_NS, Math.min(INTERVAL_MAX_NS, pages.pageCount() * INTERVAL_NS_PER_PAGE));
@@ -80,7 +80,7 @@ public final class RemovedFiles {
         }
     }
 
-    /** Closes the removed files whose pages were freed. */
+    /** Closes the deleted files whose pages have all been freed. */
     public void closeUnneeded() {
         findRemoved();
         final long changes = pages.changeCount();
@@ -108,7 +108,7 @@ public final class RemovedFiles {
         for (int i = removed.size() - 1; i >= 0; i--) {
             final OpenFile file = removed.get(i);
             if (file.lengthBytes < 0) {
-                // It waits for the next check: its pages may be unpinned already, and only not freed yet.
+                // Skip a newly deleted file until the next check, because its pages may be unpinned already and about to be freed.
                 file.lengthBytes = file.file.size();
                 removed.remove(i);
             } else if (file.failedCopies >= FAILED_COPIES_MAX) {
@@ -123,7 +123,7 @@ public final class RemovedFiles {
     }
 
     private void beginCopy() {
-        // Where room is short, what frees the most for each byte copied goes first, and makes room for the rest.
+        // If space is short, start with the files that free the most per byte copied, which makes room for the rest.
         final List<OpenFile> wanted = new ArrayList<>(removed.stream().filter(RemovedFiles::isSparse)
             .sorted(Comparator.comparingDouble(file -> (double)file.neededBytes / file.lengthBytes)).toList());
         if (removed.size() > FILES_MAX) {

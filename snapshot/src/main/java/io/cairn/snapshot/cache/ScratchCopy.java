@@ -12,13 +12,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Moves the pages of some files to one scratch file, a slice at a time. Records are verified and copied as they are. A page's location changes only
- * after its copy is fsynced, so a failure at any point leaves every page readable. No snapshot refers to the scratch file, so a crash loses nothing.
- * <p>
- * Owner: the thread of the snapshot store.
+ * Copies the needed pages of several deleted files into one scratch file, a slice at a time. Records are verified and copied without decoding. A
+ * page's location changes only after its copy is fsynced, so every page stays readable if the copy fails. No snapshot refers to the scratch file, so
+ * a crash loses nothing. Runs on the snapshot store's thread.
  */
 final class ScratchCopy implements AutoCloseable {
-    /** Each page is a read of its own. */
+    /** Limits the pages per slice, because each page takes a separate read. */
     private static final int SLICE_PAGES = 512;
     private static final int SLICE_STEPS = 1 << 16;
 
@@ -32,7 +31,7 @@ final class ScratchCopy implements AutoCloseable {
     private int nextPageId;
     private long position;
 
-    /** @param scratch as long as the records of the sources; closed by the arena. */
+    /** @param scratch the target file, sized for the needed records of the sources. The arena closes it. */
     ScratchCopy(final CachedPages pages, final List<OpenFile> sources, final StorageFile scratch, final int sliceBytes) {
         this.sources = sources;
         locations = pages.locations();
@@ -49,7 +48,8 @@ final class ScratchCopy implements AutoCloseable {
     }
 
     /**
-     * @return the bytes written.
+     * Copies the next slice, and returns the bytes written.
+     *
      * @throws StorageException if the scratch file cannot be written.
      */
     int copySlice() {
@@ -67,13 +67,16 @@ final class ScratchCopy implements AutoCloseable {
             target.file.force();
             locations.move(sliced, target, position);
             position += length;
-            // A store that is closed during a copy then leaves no memory behind.
+            // Release the buffer's memory after each slice, so that closing the store during a copy leaks nothing.
             NativeMemory.release(buffer);
         }
         return length;
     }
 
-    /** @return the length of the record; 0 if it cannot be read. It then stays where it is, and whoever needs the page reports the damage. */
+    /**
+     * Reads a record into the buffer and returns its length, or 0 if it is unreadable. The page then stays in its file, and the next reader reports
+     * the damage.
+     */
     private int read(final OpenFile file, final int pageId, final int offset) {
         final long place = locations.placeOf(pageId);
         final long address = BufferUtil.address(buffer) + offset;

@@ -1,6 +1,6 @@
 package io.cairn.snapshot.cache;
 
-/** {@code Thread.isVirtual()}, which needs JDK 21. */
+/** Detects virtual threads without calling {@code Thread.isVirtual()}, which requires JDK 21. */
 final class VirtualThreads {
     private static final Class<?> TYPE = findType();
 

@@ -1,4 +1,2 @@
-/**
- * Internal: memory as a cache of the pages that snapshot files hold. The design is in {@code docs/decisions/page-cache.md}.
- */
+/** The page cache, which keeps pages of the snapshot files in memory. Internal. The design is described in {@code docs/decisions/page-cache.md}. */
 package io.cairn.snapshot.cache;

@@ -21,10 +21,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * The page files of one snapshot of a chain, opened for reading: header, length and index checked, and which of its pages the top of the chain
- * takes from here.
- *
- * <p>Owner: one thread; read-only once {@link #assign} has been called.
+ * One snapshot of a chain, opened for reading with its header, file length and page index verified. It also records which live pages the chain reads
+ * from this snapshot. Not thread-safe until {@link #assign} has been called, and read-only afterwards.
  */
 public final class ChainElement implements AutoCloseable {
     private final StorageIo io;
@@ -47,7 +45,10 @@ public final class ChainElement implements AutoCloseable {
         this.findings = findings;
     }
 
-    /** Opens and checks everything but the pages themselves; null if the findings say why not. They take what is wrong with the pages later. */
+    /**
+     * Opens a snapshot and verifies everything except the pages. Returns null if it is damaged. Damage found now or later is added to
+     * {@code findings}.
+     */
     public static ChainElement open(final StorageIo io, final Path dir, final SnapshotLayout layout, final Findings findings) {
         final long before = findings.total();
         PageIndex index = null;
@@ -88,7 +89,7 @@ public final class ChainElement implements AutoCloseable {
             final long before = findings.total();
             PageFile.checkHeader(block, header, findings);
             BufferUtil.free(memory);
-            // From format 3 on this is left to a verification, so that opening takes no time per page.
+            // From format 3 on, only a full verification checks the combined checksum, so that opening does no per-page work.
             if (findings.total() == before && !header.hasRecords()) {
                 checkFold(header, index, file.checksum(), findings);
             }
@@ -107,7 +108,7 @@ public final class ChainElement implements AutoCloseable {
         }
     }
 
-    /** Checks that the records of the index make up exactly the page file of the manifest. */
+    /** Checks that the records in the page index add up to the length and checksum that the manifest gives for the page file. */
     void checkRecords() {
         final long needed = PageFile.HEADER_LENGTH + index.lengthBytes(0, header.storedPages());
         if (needed != lengthBytes) {
@@ -117,13 +118,13 @@ public final class ChainElement implements AutoCloseable {
         }
     }
 
-    /** Takes every remaining page that is stored here, and removes it from what remains. */
+    /** Moves the pages that this snapshot stores from {@code remaining} to its own assigned set. */
     void assign(final PageBitmap remaining) {
         assigned.reset(header.pageCount());
         assigned.takeFrom(remaining, index.stored());
     }
 
-    /** Where the pages are that the chain takes from here. The caller closes the result. */
+    /** Returns the file locations of the pages assigned to this snapshot. The caller must close the result. */
     public PagePlaces places() {
         if (header.hasRecords()) {
             PageDecoder.prepare();
@@ -135,7 +136,7 @@ public final class ChainElement implements AutoCloseable {
         return io.open(dir.resolve(PageFile.FILE_NAME), OpenMode.READ);
     }
 
-    /** Records a failed read of the page file if it shows damage, and throws it otherwise. */
+    /** Records a failed read of the page file as a finding if it indicates damage, and rethrows it otherwise. */
     public void onReadFailed(final long position, final int page, final StorageException failure) {
         findings.add(PageFile.FILE_NAME, position, page, FileBytes.requireDamage(io, dir, failure));
     }
@@ -144,7 +145,7 @@ public final class ChainElement implements AutoCloseable {
         return header;
     }
 
-    /** What is wrong with this snapshot. */
+    /** Returns the damage found in this snapshot. */
     public Findings findings() {
         return findings;
     }
@@ -153,12 +154,12 @@ public final class ChainElement implements AutoCloseable {
         return index;
     }
 
-    /** Pages that the top of the chain takes from here. */
+    /** Returns the live pages that the chain reads from this snapshot. */
     PageBitmap assigned() {
         return assigned;
     }
 
-    /** Of the page file. */
+    /** Returns the length of the page file. */
     long lengthBytes() {
         return lengthBytes;
     }

@@ -15,20 +15,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The assigned pages of a chain in ascending order of id, as records for a new snapshot. Each is verified and copied as it is; only pages of a
- * format without records are encoded. Every element is read forward only, through a buffer of its own.
- *
- * <p>Owner: the Snapshotter.
+ * Supplies the pages of a chain, in ascending id order, as records for a new snapshot. Each record is verified and copied without decoding; only
+ * pages in formats before 3 are encoded. Each file is read sequentially through its own buffer. Runs on the Snapshotter.
  */
 public final class ChainPages implements PageProvider, AutoCloseable {
     private static final int BUFFER_LENGTH = 256 << 10;
-    /** The system does not read ahead for a read that bypasses its cache, so those are larger. */
+    /** Direct I/O gets no read-ahead from the OS, so it uses larger reads. */
     private static final int UNCACHED_BUFFER_LENGTH = 1 << 20;
     private static final int BUFFERS_BYTES_MAX = 16 << 20;
 
     private final List<Source> sources = new ArrayList<>();
     private final PageEncoder encoder;
-    /** The buffers of all elements. */
+    /** One allocation that is divided into the read buffers of all files. */
     private final ByteBuffer memory;
 
     private record Source(ChainElement element, StoredPages pages, RecordReader reader) {
@@ -54,7 +52,7 @@ public final class ChainPages implements PageProvider, AutoCloseable {
         }
     }
 
-    /** @throws StorageException if the page is damaged, which the findings of the chain then say, or cannot be read. */
+    /** @throws StorageException if the page cannot be read or is damaged. Damage is also added to the chain's findings. */
     @Override
     public int copy(final int pageId, final long target) {
         for (int i = 0; i < sources.size(); i++) {

@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 
 /**
- * Reads the pages of a chain into an arena: large sequential reads, each page checked while it is in the cache and copied once to its place. One pass
- * over the files; nothing is allocated per page.
+ * Loads all pages of a chain into an arena in one pass of large sequential reads. Each page is verified while it is still in the CPU cache, and
+ * nothing is allocated per page.
  *
- * <p>Owner: one thread. With more than one read thread the slots of each file are split into as many contiguous parts.
+ * <p>Not thread-safe. With several read threads, each file is split into that many contiguous page ranges.
  */
 public final class ChainReader {
     private static final int READ_LENGTH = 1 << 20;
@@ -28,13 +28,16 @@ public final class ChainReader {
     private final LongConsumer pace;
     private final AtomicLong bytesRead = new AtomicLong();
 
-    /** Takes verified pages, from any thread. */
+    /** Receives verified pages. It may be called from several threads at once. */
     @FunctionalInterface
     public interface Target {
         void put(int pageId, long address);
     }
 
-    /** Into a target that has room for all pages; {@code pace} is told the length of every read, on the thread that read. */
+    /**
+     * @param target receives the pages, and must have room for all of them.
+     * @param pace called with the length of each read, on the reading thread.
+     */
     public ChainReader(final int pageSize, final Target target, final int threads, final LongConsumer pace) {
         this.pageSize = pageSize;
         this.target = target;
@@ -42,14 +45,13 @@ public final class ChainReader {
         this.pace = pace;
     }
 
-    /** Reads all pages; damaged ones are in the findings of their elements, and the arena must then not be used. */
+    /** Reads all pages. Damage is added to the chain's findings, and the arena must then be discarded. */
     public void read(final SnapshotChain chain) {
         for (final ChainElement element : chain.elements()) {
             readPages(element);
         }
     }
 
-    /** Bytes read from page files so far. */
     public long bytesRead() {
         return bytesRead.get();
     }
@@ -88,7 +90,7 @@ public final class ChainReader {
         }
     }
 
-    /** Waits for all, whatever happens: they write to the arena. */
+    /** Waits for all threads even if interrupted, because they are still writing to the arena. */
     private static void join(final Thread[] threads) {
         boolean interrupted = false;
         for (final Thread thread : threads) {
@@ -105,7 +107,7 @@ public final class ChainReader {
         }
     }
 
-    /** Reads the assigned pages with ids from {@code from} to below {@code to}. */
+    /** Reads the assigned pages with ids in the range [from, to). */
     private void readPart(final ChainElement element, final int from, final int to) {
         final int length = RecordReader.bufferLength(element, READ_LENGTH);
         final ByteBuffer memory = NativeMemory.allocate(length + pageSize);

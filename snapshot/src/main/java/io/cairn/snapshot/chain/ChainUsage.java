@@ -14,10 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * For each live page of a snapshot, the element of its chain that stores it and the length of its record: four bytes a page. It follows a chain
- * from one snapshot to the next by reading only the newest index.
- *
- * <p>Owner: the Snapshotter.
+ * Maps each live page to the snapshot of the chain that stores it and to its record length, using four bytes per page. When the chain grows by one
+ * snapshot, only the newest page index is read. Runs on the Snapshotter.
  */
 public final class ChainUsage {
     private static final int SLOT_SHIFT = 16;
@@ -25,11 +23,11 @@ public final class ChainUsage {
 
     private final StorageIo io;
     private final Path snapshots;
-    /** The name of the element in each slot; null for a free one. Slot 0 means that a page is not live. */
+    /** The snapshot name for each slot number, or null if the slot is free. Slot 0 is reserved for pages that are not live. */
     private final List<String> slots = new ArrayList<>();
-    /** For each slot, the element's distance from the top. */
+    /** The position in the chain of each slot's snapshot, where 0 is the newest. */
     private int[] depths = new int[0];
-    /** {@code slot << 16 | length}, by page id. */
+    /** Holds {@code slot << 16 | recordLength} for each page id. */
     private int[][] extents = new int[0][];
     private List<String> names = List.of();
     private long[] liveBytes = new long[0];
@@ -40,10 +38,9 @@ public final class ChainUsage {
     }
 
     /**
-     * Describes a chain from now on.
+     * Updates the map to describe a chain, given newest snapshot first.
      *
-     * @param chain its top first.
-     * @return the damage that was met, or null. After damage or an exception nothing is known.
+     * @return the damage found, or null. After damage or an exception, the map is invalid until the next successful call.
      */
     public Findings follow(final List<SnapshotLayout> chain) {
         final List<String> wanted = chain.stream().map(SnapshotLayout::name).toList();
@@ -99,7 +96,7 @@ public final class ChainUsage {
         }
     }
 
-    /** Forgets the pages that are not live and the elements that have left the chain, and sums up the rest. */
+    /** Drops the dead pages and the snapshots that have left the chain, and sums the live bytes of each remaining snapshot. */
     private void count(final PageBitmap live, final List<String> chain, final Findings findings) {
         depths = slots.stream().mapToInt(name -> name == null ? -1 : chain.indexOf(name)).toArray();
         liveBytes = new long[chain.size()];
@@ -124,17 +121,17 @@ public final class ChainUsage {
         }
     }
 
-    /** @return the distance from the top of the element that stores a page; -1 if the page is not live. */
+    /** Returns the chain position of the snapshot that stores a page, where 0 is the newest, or -1 if the page is not live. */
     public int depth(final int pageId) {
         return depths[value(pageId) >>> SLOT_SHIFT];
     }
 
-    /** @return the length of the record of a live page. */
+    /** Returns the stored length of a live page. */
     public int length(final int pageId) {
         return PageRecord.length(value(pageId));
     }
 
-    /** @return the bytes of live records in each element, the top's first. */
+    /** Returns the stored bytes of live pages in each snapshot, newest first. */
     public long[] liveBytes() {
         return liveBytes.clone();
     }

@@ -13,14 +13,14 @@ import org.agrona.UnsafeApi;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 
-/** Checks the pages of one snapshot to the last byte, without an arena. What is wrong goes to the element's findings. */
+/** Verifies the pages of one snapshot without loading them into an arena. Damage is added to the snapshot's findings. */
 public final class PageCheck {
     private static final int READ_LENGTH = 1 << 20;
 
     private PageCheck() {
     }
 
-    /** Every byte behind the header: a stored page's, which its checksum covers, or zero. The pace is told the length of every read. */
+    /** Verifies every byte after the header: each must belong to a checksummed page or be zero. Calls {@code pace} with the length of each read. */
     public static void checkPages(final ChainElement element, final LongConsumer pace) {
         if (element.header().hasRecords()) {
             element.checkRecords();
@@ -39,7 +39,7 @@ public final class PageCheck {
         }
     }
 
-    /** @param readLength 0 to read nothing but those pages. */
+    /** @param readLength the size of each read, or 0 to read only the given pages. */
     private static void check(final ChainElement element, final StoredPages pages, final int readLength, final LongConsumer pace) {
         final int pageSize = element.header().pageSize();
         final int length = RecordReader.bufferLength(element, readLength);
@@ -60,7 +60,7 @@ public final class PageCheck {
         }
     }
 
-    /** In a full snapshot of version 1, the slots of free pages are zero. */
+    /** Checks that the slots of free pages are zero, as a full snapshot of format 1 requires. */
     private static void checkZero(final ChainElement element, final RecordReader reader, final int from, final int to) {
         final int pageSize = element.header().pageSize();
         for (int page = from; page < to; page++) {
@@ -77,7 +77,7 @@ public final class PageCheck {
         }
     }
 
-    /** Pages that are live but not stored must be live in the base. */
+    /** Checks that every live page that the snapshot does not store itself is live in its base. */
     public static void checkInherited(final ChainElement element, final PageIndex base) {
         final PageBitmap live = element.index().readLive();
         final PageBitmap inherited = base.readLive();

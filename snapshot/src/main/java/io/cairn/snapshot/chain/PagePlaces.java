@@ -5,14 +5,14 @@ import io.cairn.snapshot.format.PageIndex;
 import io.cairn.snapshot.format.PageRecord;
 import io.cairn.snapshot.format.PlaceConsumer;
 
-/** The places and checksums of the pages that a chain takes from one element. Stays usable after the chain is closed. One thread at a time. */
+/** The file locations and checksums of the pages that a chain reads from one snapshot. It stays usable after the chain is closed. Not thread-safe. */
 public final class PagePlaces implements AutoCloseable {
-    /** Words of the bitmaps between two marks. */
+    /** The number of bitmap words between two checkpoints, called marks, at which an iteration can start. */
     private static final int WORDS_PER_MARK = 8;
 
     private final PageBitmap assigned;
     private final PageIndex index;
-    /** At each mark, the number of stored pages before it and the length of their records; valid up to {@link #lastMark}. */
+    /** For each mark, the number of stored pages before it and the total length of their records. Computed lazily, up to {@link #lastMark}. */
     private final int[] ranks;
     private final long[] offsets;
     private int lastMark;
@@ -28,7 +28,7 @@ public final class PagePlaces implements AutoCloseable {
         return assigned.cardinality();
     }
 
-    /** Gives the pages with ids from {@code from} to below {@code to}, in order. Both are multiples of 512, or beyond the last page. */
+    /** Visits the pages with ids in the range [from, to) in order. Each bound must be a multiple of 512 or beyond the last page. */
     public void forEach(final int from, final int to, final PlaceConsumer consumer) {
         if (from >= assigned.pageCount() || count() == 0) {
             return;

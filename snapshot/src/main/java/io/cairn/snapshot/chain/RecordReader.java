@@ -12,11 +12,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 
-/**
- * Reads the page file of one element from front to back through a buffer. What is wrong goes to the element's findings.
- *
- * <p>Owner: one thread.
- */
+/** Reads one snapshot's page file sequentially through a buffer. Damage is added to the snapshot's findings. Not thread-safe. */
 final class RecordReader implements AutoCloseable {
     private static final int BLOCK_LENGTH = 4096;
 
@@ -30,8 +26,8 @@ final class RecordReader implements AutoCloseable {
     private int length;
 
     /**
-     * @param memory the caller's, of {@link #bufferLength}.
-     * @param pace   told the length of every read.
+     * @param memory the read buffer, owned by the caller and sized by {@link #bufferLength}.
+     * @param pace called with the length of each read.
      */
     RecordReader(final ChainElement element, final ByteBuffer memory, final boolean bypassesCache, final LongConsumer pace) {
         this.element = element;
@@ -42,13 +38,14 @@ final class RecordReader implements AutoCloseable {
         file = element.openPages();
     }
 
-    /** About the length that is wanted, but no more than the file needs. */
+    /** Returns a block-aligned buffer size close to {@code wanted}, but large enough for one page and no larger than the file needs. */
     static int bufferLength(final ChainElement element, final int wanted) {
         return BitUtil.align((int)Math.max(element.header().pageSize() + BLOCK_LENGTH, Math.min(wanted, element.lengthBytes())), BLOCK_LENGTH);
     }
 
     /**
-     * @return the address of the record of the current page, valid until the next call; 0 if its entry is invalid. The checksum is not verified.
+     * Returns the address of the current page's unverified record, or 0 if its index entry is invalid. The address is valid until the next call.
+     *
      * @throws StorageException if the file cannot be read.
      */
     long record(final StoredPages pages) {
@@ -61,14 +58,14 @@ final class RecordReader implements AutoCloseable {
         return bytes(PageRecord.position(place), PageRecord.length(place));
     }
 
-    /** Verifies the record of the current page and decodes it to an address. */
+    /** Verifies the current page's record and decodes it to the address {@code page}. Returns false if it is damaged. */
     boolean readPage(final StoredPages pages, final long page) {
         final long record = record(pages);
         return record != 0 &&
             PageDecoder.read(pages.page(), pages.place(), pages.checksum(), record, page, element.header().pageSize(), element.findings());
     }
 
-    /** @return the address of a range of the file that is no longer than a page. */
+    /** Buffers a range of the file, at most one page long, and returns its address. */
     long bytes(final long position, final int count) {
         if (position < start || position + count > start + length) {
             start = bypassesCache ? position - position % BLOCK_LENGTH : position;
@@ -83,7 +80,7 @@ final class RecordReader implements AutoCloseable {
         return buffer.addressOffset() + position - start;
     }
 
-    /** Records a failed read of the current page if it shows damage, and throws it otherwise. */
+    /** Records a failed read of the current page as a finding if it indicates damage, and rethrows it otherwise. */
     static void onReadFailed(final ChainElement element, final StoredPages pages, final StorageException failure) {
         element.onReadFailed(pages.isThere() ? PageRecord.position(pages.place()) : 0, pages.page(), failure);
     }

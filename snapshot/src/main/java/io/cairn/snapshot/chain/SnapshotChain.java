@@ -12,9 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A snapshot and what it is built on, opened for reading, with every live page assigned to the newest element that stores it.
- *
- * <p>Owner: one thread; read-only once opened.
+ * A snapshot and its bases, opened for reading. Each live page is assigned to the newest snapshot that stores it. The page assignment is read-only
+ * once the chain is open.
  */
 public final class SnapshotChain implements AutoCloseable {
     private final List<ChainElement> elements = new ArrayList<>();
@@ -24,7 +23,7 @@ public final class SnapshotChain implements AutoCloseable {
     private SnapshotChain() {
     }
 
-    /** Opens a chain, its top first. What is wrong is in {@link #findings()}; pages may be read only if the chain {@link #isValid()}. */
+    /** Opens a chain, given newest snapshot first. Damage is reported in {@link #findings()}, and pages may be read only if {@link #isValid()}. */
     public static SnapshotChain open(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts) {
         final SnapshotChain chain = openElements(io, snapshots, layouts);
         if (chain.isValid()) {
@@ -33,7 +32,7 @@ public final class SnapshotChain implements AutoCloseable {
         return chain;
     }
 
-    /** Opens one snapshot without what it is built on: only the pages that it stores are assigned. */
+    /** Opens one snapshot without its bases, so only the pages that it stores itself can be read. */
     public static SnapshotChain openTop(final StorageIo io, final Path snapshots, final SnapshotLayout layout) {
         final SnapshotChain chain = openElements(io, snapshots, List.of(layout));
         if (chain.isValid()) {
@@ -42,7 +41,7 @@ public final class SnapshotChain implements AutoCloseable {
         return chain;
     }
 
-    /** Opens some elements of a chain, the newest first, and assigns pages whose newest version is in one of them. */
+    /** Opens some snapshots of a chain, newest first, for reading {@code pages}. The current version of each page must be in one of them. */
     public static SnapshotChain openFor(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts, final PageBitmap pages) {
         final SnapshotChain chain = openElements(io, snapshots, layouts);
         if (chain.isValid() && !layouts.isEmpty()) {
@@ -86,22 +85,22 @@ public final class SnapshotChain implements AutoCloseable {
         return elements;
     }
 
-    /** Live pages of the top. */
+    /** Returns the live pages of the newest snapshot. */
     public PageBitmap live() {
         return live;
     }
 
-    /** What is wrong with each element, the top's first; more may be added while pages are read. */
+    /** Returns the damage found in each snapshot, newest first. Reading pages may add more. */
     public List<Findings> findings() {
         return findings;
     }
 
-    /** Nothing was found wrong. */
+    /** Returns true if no damage has been found so far. */
     public boolean isValid() {
         return damaged().isEmpty();
     }
 
-    /** Names of the elements that are damaged. */
+    /** Returns the names of the damaged snapshots. */
     public List<String> damaged() {
         final List<String> names = new ArrayList<>();
         for (final Findings one : findings) {

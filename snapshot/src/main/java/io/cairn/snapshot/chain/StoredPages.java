@@ -4,9 +4,8 @@ import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageRecord;
 
 /**
- * Goes over the pages that a chain takes from one element, in ascending order of id, and knows each one's place and checksum. Amortised O(1) a page.
- *
- * <p>Owner: one thread.
+ * A cursor over the pages that a chain reads from one snapshot, in ascending id order, with each page's location and checksum. Advancing takes
+ * amortized constant time. Not thread-safe.
  */
 final class StoredPages {
     private final ChainElement element;
@@ -17,7 +16,7 @@ final class StoredPages {
     private int rank;
     private long bytesBefore;
 
-    /** Pages with ids from {@code from} to below {@code end}. */
+    /** Creates a cursor over the page ids in the range [from, end). */
     StoredPages(final ChainElement element, final int from, final int end) {
         this.element = element;
         this.end = end;

@@ -1,4 +1,2 @@
-/**
- * Internal: a snapshot read together with what it is built on, each live page from the newest element that stores it.
- */
+/** Reads a snapshot together with its bases, taking each live page from the newest snapshot that stores it. Internal. */
 package io.cairn.snapshot.chain;

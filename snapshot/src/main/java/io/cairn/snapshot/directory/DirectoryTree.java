@@ -9,9 +9,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Deletes directories through the port, which knows single files and empty directories only.
+ * Deletes directory trees through {@link StorageIo}, which can delete only single files and empty directories.
  *
- * <p>FUSE and NFS keep a deleted file under a hidden name while it is open. Its directory then stays, which is no error: see {@link Leftovers}.
+ * <p>FUSE and NFS keep a deleted file under a hidden name while it is open. Its directory then remains, which is not an error; {@link Leftovers}
+ * deletes it later.
  */
 public final class DirectoryTree {
     private static final int DEPTH_MAX = 8;
@@ -19,7 +20,7 @@ public final class DirectoryTree {
     private DirectoryTree() {
     }
 
-    /** Deletes a file, or a directory with all below it; nothing happens if it is missing. */
+    /** Deletes a file or a directory tree, if it exists. */
     public static void delete(final StorageIo io, final Path path) {
         delete(io, io::delete, path, 0);
     }
@@ -29,10 +30,13 @@ public final class DirectoryTree {
     }
 
     /**
-     * Takes a published directory away: renamed first, so that no crash leaves half of it under a name that is read.
-     * <p>Crash before the rename is durable: it is there, whole. After: {@code .deleting}, which the next open removes.
-     * <p>Overlayfs renames no directory that came with a container's image. There an empty {@code .deleting} is made beside it, durably, which says
-     * the same: whatever a crash leaves of the two is removed by the next open.
+     * Deletes a published snapshot. The directory is renamed first, so that a crash cannot leave a partial snapshot under a valid name.
+     *
+     * <p>A crash before the rename is durable leaves the snapshot intact. A later crash leaves a {@code .deleting} directory, which the next open
+     * deletes.
+     *
+     * <p>Overlayfs cannot rename a directory that is part of the container image. In that case an empty {@code .deleting} directory is created
+     * durably as a marker, and after a crash the next open deletes both.
      */
     static void retire(final StorageIo io, final Consumer<Path> deletion, final Path dir, final String name) {
         final Path gone = dir.resolve(name + SnapshotNames.DELETING);
@@ -50,7 +54,7 @@ public final class DirectoryTree {
         delete(io, deletion, gone, 0);
     }
 
-    /** What a crash left of a snapshot that was being taken away: the mark goes last. */
+    /** Finishes deleting a snapshot that has a {@code .deleting} marker. The marker is deleted last. */
     static void removeRetired(final StorageIo io, final Path dir, final String name) {
         delete(io, dir.resolve(name));
         io.forceDirectory(dir);

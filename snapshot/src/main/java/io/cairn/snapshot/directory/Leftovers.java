@@ -7,10 +7,8 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Removes the {@code .tmp} and {@code .deleting} directories that could not be removed at once: after an error, or because FUSE or NFS keeps a
- * hidden name for a file that is still open. No such directory is read as a snapshot, so a crash needs no argument.
- *
- * <p>Owner: the Snapshotter.
+ * Retries deleting the {@code .tmp} and {@code .deleting} directories that remained after an error, or because FUSE or NFS kept a hidden name for an
+ * open file. These directories are never read as snapshots, so a crash at any point is harmless. Runs on the Snapshotter.
  */
 public final class Leftovers {
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(2);
@@ -28,12 +26,15 @@ public final class Leftovers {
         this.directory = directory;
     }
 
-    /** A removal may have left something. */
+    /** Schedules a scan, because a deletion may have left a directory behind. */
     public void suspect() {
         isSuspected = true;
     }
 
-    /** Call it only while no snapshot is written or received. The failure that left a directory was reported, so retries are silent. */
+    /**
+     * Runs the scan if it is due. Must not be called while a snapshot is being written or received. Retries fail silently, because the first failure
+     * was already reported.
+     */
     public void doWork(final long nowNs) {
         if (isSuspected && !isScheduled) {
             isScheduled = true;
@@ -44,7 +45,7 @@ public final class Leftovers {
         }
     }
 
-    /** Whether a name in the snapshot directory is that of an unfinished or half removed snapshot. */
+    /** Returns true if a directory name belongs to an unfinished or partly deleted snapshot. */
     public static boolean isLeftover(final String name) {
         return SnapshotNames.isSnapshot(name, SnapshotNames.TMP) || SnapshotNames.isSnapshot(name, SnapshotNames.DELETING) ||
             SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED + SnapshotNames.DELETING);

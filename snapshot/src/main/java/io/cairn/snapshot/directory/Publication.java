@@ -7,21 +7,20 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * A snapshot's way from its temporary directory to its name.
+ * Publishes a snapshot atomically by renaming its temporary directory. Runs on the Snapshotter.
  *
- * <p>Order, and what a crash leaves behind (also in {@code docs/formats/snapshot.md}):
+ * <p>The steps, and what a crash leaves at each (see also {@code docs/formats/snapshot.md}):
  * <ol>
- * <li>{@code <name>.tmp} is made and every file in it written and forced. Crash: a directory that is never read and that the next open
- * removes.</li>
- * <li>The manifest, which has the checksum of every file, is written and forced. Crash: the same.</li>
- * <li>The directory itself is forced, so that every entry is durable. Crash: the same.</li>
- * <li>Rename to {@code <name>}. Crash: one of the two names survives; behind the final one stands a snapshot that is whole and durable.</li>
- * <li>The parent is forced. Only now does the snapshot count and may the log be released. Crash: it is there, whole.</li>
+ * <li>Create {@code <name>.tmp}, then write and fsync every file in it. A crash leaves a directory that is never read and that the next open
+ * deletes.</li>
+ * <li>Write and fsync the manifest, which holds the checksum of every file. A crash leaves the same.</li>
+ * <li>Fsync the directory, so that its entries are durable. A crash leaves the same.</li>
+ * <li>Rename it to {@code <name>}. A crash leaves one of the two names, and the final name always holds a complete, durable snapshot.</li>
+ * <li>Fsync the parent directory. Only now is the snapshot published, and only now may the log be compacted.</li>
  * </ol>
- * A force that fails anywhere ends it and removes the directory; it is never tried again on the same file, because the kernel has marked the pages
- * clean. A failure of step 5 takes the directory away again.
  *
- * <p>Owner: the Snapshotter.
+ * <p>A failed fsync at any step, including step 5, aborts the publication and deletes the directory. It is never retried on the same file, because
+ * the kernel has already marked the dirty pages clean.
  */
 public final class Publication {
     private final StorageIo io;
@@ -37,17 +36,17 @@ public final class Publication {
         tmp = snapshots.resolve(name + SnapshotNames.TMP);
     }
 
-    /** Where the files are written. */
+    /** Returns the temporary directory into which the files are written. */
     public Path directory() {
         return tmp;
     }
 
-    /** Makes the temporary directory. */
+    /** Creates the temporary directory. */
     public void open() {
         io.createDirectories(tmp);
     }
 
-    /** Steps 2 to 5; every other file has been forced, and so has every directory below the temporary one. */
+    /** Performs steps 2 to 5. The caller must have fsynced all other files and subdirectories. */
     public void publish(final byte[] manifest) {
         FileBytes.writeAll(io, tmp.resolve(SnapshotLayout.MANIFEST_NAME), manifest);
         io.forceDirectory(tmp);
@@ -56,7 +55,7 @@ public final class Publication {
         io.forceDirectory(snapshots);
     }
 
-    /** Removes everything; what cannot be removed now, the next open removes. */
+    /** Deletes the snapshot's files. The next open deletes any temporary directory that remains. */
     public void discard() {
         try {
             if (renamed) {
@@ -65,7 +64,7 @@ public final class Publication {
                 DirectoryTree.delete(io, tmp);
             }
         } catch (final RuntimeException ignore) {
-            // A name that is never read as a snapshot; or, after a failed force of the parent, a whole and valid one.
+            // What remains is harmless: a directory that is never read as a snapshot or, if step 5 failed, a complete and valid snapshot.
         }
     }
 }

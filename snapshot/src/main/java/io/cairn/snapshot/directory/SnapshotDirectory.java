@@ -11,17 +11,15 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * What is done to whole snapshots in their directory: names are found, damaged ones set aside, unneeded ones removed. Every step leaves, whatever
- * crash follows it, a name that is read with a whole snapshot behind it or a name that is not read.
- *
- * <p>Owner: the Snapshotter.
+ * Names, quarantines and deletes snapshot directories. After a crash at any step, each directory either holds a complete snapshot or has a name that
+ * is never read as one. Runs on the Snapshotter.
  */
 public final class SnapshotDirectory {
     private final StorageIo io;
     private final Consumer<Path> deletion;
     private final Path dir;
 
-    /** The files of a snapshot that is no longer needed go by {@code deletion}. */
+    /** @param deletion deletes each file of a snapshot that is no longer needed. */
     public SnapshotDirectory(final StorageIo io, final Consumer<Path> deletion, final Path dir) {
         this.io = io;
         this.deletion = deletion;
@@ -32,7 +30,7 @@ public final class SnapshotDirectory {
         return io.exists(dir.resolve(name));
     }
 
-    /** As {@link #contains}, but true if the lookup fails. */
+    /** Like {@link #contains}, but returns true if the lookup fails. */
     public boolean mayContain(final String name) {
         try {
             return contains(name);
@@ -41,7 +39,7 @@ public final class SnapshotDirectory {
         }
     }
 
-    /** Removes what is not read as a snapshot anyway; returns what went wrong, or null. Crash: less of it is left. */
+    /** Deletes a {@code .tmp} or {@code .deleting} directory, which is safe to interrupt. Returns an error message, or null on success. */
     public String removeOrphan(final String name) {
         try {
             if (name.endsWith(SnapshotNames.DELETING)) {
@@ -56,8 +54,10 @@ public final class SnapshotDirectory {
     }
 
     /**
-     * Renames a damaged snapshot so that nothing reads it; returns what went wrong, or null. Crash: its damage is found again. Where the file system
-     * cannot rename it, it came with a container's image, which still has it: then it is taken away.
+     * Quarantines a damaged snapshot by renaming it. If a crash undoes the rename, the damage is simply detected again. A snapshot that cannot be
+     * renamed because it is part of a container image is deleted instead; the image still has it.
+     *
+     * @return an error message, or null on success.
      */
     public String setAside(final String name) {
         final Path aside = dir.resolve(name + SnapshotNames.DAMAGED);
@@ -71,7 +71,7 @@ public final class SnapshotDirectory {
         }
     }
 
-    /** Marks a directory as a part of a newer snapshot, durably. */
+    /** Durably marks a snapshot as needed only for the pages of a newer one, so that its incomplete chain does not count as damage. */
     public void markPart(final String name) {
         final Path mark = dir.resolve(name).resolve(SnapshotLayout.PART_NAME);
         if (!io.exists(mark)) {
@@ -80,13 +80,13 @@ public final class SnapshotDirectory {
         io.forceDirectory(dir.resolve(name));
     }
 
-    /** Gives a snapshot that was set aside its name back, durably. */
+    /** Durably renames a quarantined snapshot back to its original name. */
     public void takeBack(final String name) {
         io.rename(dir.resolve(name + SnapshotNames.DAMAGED), dir.resolve(name));
         io.forceDirectory(dir);
     }
 
-    /** Takes a snapshot away; returns what went wrong, or null. */
+    /** Deletes a snapshot. Returns an error message, or null on success. */
     public String remove(final String name) {
         try {
             DirectoryTree.retire(io, deletion, dir, name);
@@ -97,8 +97,8 @@ public final class SnapshotDirectory {
     }
 
     /**
-     * Makes a sparse file that has no name. It is made in a {@code .tmp} directory of its own, so {@link Leftovers} or the next open removes what a
-     * failure or a crash leaves, and the hidden name that FUSE and NFS keep while it is open.
+     * Creates an unlinked sparse file. It is created in its own {@code .tmp} directory, so that {@link Leftovers} or the next open cleans up after a
+     * failure or a crash, and after the hidden name that FUSE and NFS keep for an open file.
      */
     public StorageFile createScratch(final long lengthBytes) {
         final Path holder = dir.resolve(SnapshotNames.of(0, 0, uniqueCreatedMs(0, 0, 0)) + SnapshotNames.TMP);
@@ -114,7 +114,7 @@ public final class SnapshotDirectory {
         }
     }
 
-    /** The first time from {@code createdMs} on that gives a name nobody has, whatever its suffix. */
+    /** Returns the first timestamp at or after {@code createdMs} that yields an unused snapshot name. */
     public long uniqueCreatedMs(final long index, final long term, final long createdMs) {
         long unique = Math.max(0, createdMs);
         while (isTaken(SnapshotNames.of(index, term, unique))) {
@@ -123,12 +123,12 @@ public final class SnapshotDirectory {
         return unique;
     }
 
-    /** True if the name stands in the directory, whatever its suffix. */
+    /** Returns true if the name exists in the directory, with any suffix or none. */
     private boolean isTaken(final String name) {
         return isInUse(name) || contains(name + SnapshotNames.DAMAGED);
     }
 
-    /** True if the name stands in the directory other than as one that was set aside. */
+    /** Returns true if the name exists in the directory, ignoring a quarantined snapshot of that name. */
     public boolean isInUse(final String name) {
         return contains(name) || contains(name + SnapshotNames.TMP) || contains(name + SnapshotNames.DELETING);
     }

@@ -1,9 +1,13 @@
 package io.cairn.snapshot.directory;
 
 /**
- * Names in the snapshot directory. {@code <index>-<term>-<created>} is a published snapshot; the same with a suffix is never read as one:
- * {@code .tmp} is being written, {@code .deleting} is going away (both are removed at open), {@code .damaged} failed a restore and is kept for a
- * person to look at until retention removes it, or a start finds it intact.
+ * Builds and parses the names in the snapshot directory. {@code <index>-<term>-<created>} is a published snapshot. A name with a suffix is never read
+ * as one:
+ * <ul>
+ * <li>{@code .tmp} is being written, and is deleted at open.</li>
+ * <li>{@code .deleting} is being deleted, and is deleted at open.</li>
+ * <li>{@code .damaged} is quarantined for inspection, until retention deletes it or a later start finds it intact.</li>
+ * </ul>
  */
 public final class SnapshotNames {
     public static final String TMP = ".tmp";
@@ -20,23 +24,26 @@ public final class SnapshotNames {
         return padded(index, INDEX_DIGITS) + '-' + padded(term, TERM_DIGITS) + '-' + padded(createdMs, CREATED_DIGITS);
     }
 
-    /** True if the name is one that {@link #of} makes. */
+    /** Returns true if the name has the form produced by {@link #of}. */
     public static boolean isSnapshot(final String name) {
         final String[] parts = name.split("-", -1);
         return parts.length == 3 && isNumber(parts[0], INDEX_DIGITS) && isNumber(parts[1], TERM_DIGITS) && isNumber(parts[2], CREATED_DIGITS);
     }
 
-    /** True if the name is one that {@link #of} makes, followed by a suffix. */
+    /** Returns true if the name has the form produced by {@link #of}, followed by {@code suffix}. */
     public static boolean isSnapshot(final String name, final String suffix) {
         return name.endsWith(suffix) && isSnapshot(name.substring(0, name.length() - suffix.length()));
     }
 
-    /** The index in a name of {@link #of}, or −1. */
+    /** Returns the log index in a snapshot name, or -1 if the name is not valid. */
     public static long index(final String name) {
         return isSnapshot(name) ? Long.parseLong(name.substring(0, name.indexOf('-'))) : -1;
     }
 
-    /** True for a file name that a snapshot may hold: parts of letters, digits, {@code . _ -} with {@code /} between them, none of them dots only. */
+    /**
+     * Returns true if the name is a valid path within a snapshot: components separated by {@code /} that consist of letters, digits and {@code . _
+     * -}, but not of dots alone.
+     */
     public static boolean isFileName(final String name) {
         if (name.isEmpty() || name.length() > 255) {
             return false;

@@ -1,2 +1,2 @@
-/** Internal: snapshot directories. Their names; how one is published, set aside and deleted; and what a crash leaves at each step. */
+/** Naming, publishing, quarantining and deleting snapshot directories, with the crash guarantees of each step. Internal. */
 package io.cairn.snapshot.directory;

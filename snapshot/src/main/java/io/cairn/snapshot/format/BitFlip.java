@@ -1,9 +1,9 @@
 package io.cairn.snapshot.format;
 
 /**
- * Finds the one flipped bit that explains a checksum. CRC32C is linear: flipping a bit changes the checksum by a value that depends only on the
- * bit's distance from the end, and those values differ for all messages shorter than 2^31 bits. So the difference between the computed and the
- * stated checksum names the bit, if one bit it was: damage is then reported with its byte, not only with its page.
+ * Locates a single flipped bit from a checksum mismatch, so that damage can be reported by byte rather than by page. CRC32C is linear: flipping a bit
+ * changes the checksum by a value that depends only on the bit's distance from the end. These values are distinct in any message shorter than 2^31
+ * bits, so the XOR of the two checksums identifies the bit.
  */
 public final class BitFlip {
     private static final int POLYNOMIAL = 0x82F63B78;
@@ -12,12 +12,11 @@ public final class BitFlip {
     }
 
     /**
-     * The byte in which one flipped bit would explain the difference.
+     * Returns the offset of the byte in which one flipped bit would explain the mismatch, or -1 if no single bit does.
      *
-     * @param length   of the message in bytes, below 2^28.
-     * @param computed checksum of the message as it is.
-     * @param stated   checksum it should have.
-     * @return offset in the message, or −1 if no single bit of it explains the difference.
+     * @param length the message length in bytes, below 2^28.
+     * @param computed the checksum of the bytes as read.
+     * @param stated the expected checksum.
      */
     public static int offset(final int length, final int computed, final int stated) {
         final int difference = computed ^ stated;

@@ -17,15 +17,15 @@ import static io.cairn.snapshot.format.CheckedBlocksWriter.PAYLOAD_LENGTH;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Reads a whole file of checked blocks (see {@link CheckedBlocksWriter}) and hands out its payload as words. Every byte of the file is checked;
- * what is wrong goes to the findings and the payload must then not be used.
+ * Loads and verifies a file of checksummed blocks (see {@link CheckedBlocksWriter}), and gives access to its payload. If damage is found, it is added
+ * to the findings and the payload must not be used.
  *
- * <p>Owner: one thread; the payload may be read by several once it is loaded. {@link #close} frees the memory.
+ * <p>One thread loads the file, after which any thread may read the payload. {@link #close} frees the memory.
  */
 final class CheckedBlocksReader implements AutoCloseable {
     private static final int BLOCKS_PER_READ = 32;
 
-    /** Not a direct buffer, because its length grows with the state. */
+    /** Uses the C heap rather than a direct buffer, because its size grows with the state and could exceed the JVM's direct memory limit. */
     private final NativeBlock memory;
     private final UnsafeBuffer payload;
     private boolean valid;
@@ -36,13 +36,7 @@ final class CheckedBlocksReader implements AutoCloseable {
     }
 
     /**
-     * Loads and checks.
-     *
-     * @param io       where files are.
-     * @param dir      directory of the snapshot.
-     * @param expected what the manifest says of the file.
-     * @param findings takes what is wrong.
-     * @return the payload; {@link #isValid()} says whether anything was found.
+     * Loads a file from a snapshot's directory and verifies it against its manifest entry, {@code expected}. Check {@link #isValid()} on the result.
      */
     static CheckedBlocksReader load(final StorageIo io, final Path dir, final StoredFile expected, final Findings findings) {
         final long before = findings.total();

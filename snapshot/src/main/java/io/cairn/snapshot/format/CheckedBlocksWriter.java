@@ -6,16 +6,18 @@ import org.agrona.concurrent.UnsafeBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Writes words as a file of checked blocks, the form of every index file in a snapshot.
+ * Writes a sequence of words as checksummed blocks, the format of every index file in a snapshot.
+ *
  * <pre>
  *   0                                             4088        4092      4096
  *   +----------------------------------------------+-----------+----------+
  *   | payload: little-endian words, then zeros     | block no. | CRC32C   |   CRC32C over bytes 0..4091
  *   +----------------------------------------------+-----------+----------+
  * </pre>
- * The payload of the file is the payload of its blocks in order. The block number keeps a block from standing for another one.
  *
- * <p>Owner: the Snapshotter. Allocates nothing; the buffer is the caller's, a multiple of 4,096 bytes outside the heap.
+ * <p>The file's payload is the concatenation of the block payloads. The block number detects a block that was written to the wrong position.
+ *
+ * <p>Runs on the Snapshotter and allocates nothing. The caller supplies an off-heap buffer whose size is a multiple of 4,096 bytes.
  */
 final class CheckedBlocksWriter {
     static final int BLOCK_LENGTH = 4096;
@@ -46,14 +48,14 @@ final class CheckedBlocksWriter {
         payloadOffset += Integer.BYTES;
     }
 
-    /** Words of 8 bytes come before any of 4, so that none straddles two blocks. */
+    /** Appends a long, which must be 8-byte aligned in the payload so that it does not straddle two blocks. */
     void putLong(final long value) {
         reserve(Long.BYTES);
         buffer.putLong(blockOffset + payloadOffset, value, LITTLE_ENDIAN);
         payloadOffset += Long.BYTES;
     }
 
-    /** Completes the last block and writes what is buffered. */
+    /** Pads the last block and writes all buffered blocks. */
     void finish() {
         if (payloadOffset > 0 || blockNumber == 0) {
             sealBlock();

@@ -6,15 +6,16 @@ import org.agrona.DirectBuffer;
 import java.util.HexFormat;
 
 /**
- * CRC32C of blocks outside the heap, and the fold that makes one checksum of a file from those of its blocks:
- * {@code c(0) = 0, c(k+1) = CRC32C(LE32 c(k), LE32 block(k))}. So every file can be checked block by block, in any order by as many threads as
- * like, and one number in the manifest still stands for all of it.
- *
- * <p>Any thread.
+ * Computes the CRC32C of off-heap blocks, and combines block checksums into a file checksum: {@code c(0) = 0, c(k+1) = CRC32C(LE32 c(k), LE32
+ * block(k))}. The blocks of a file can thus be verified in any order and in parallel, while one number in the manifest still covers the whole file.
+ * Thread-safe.
  */
 public final class Checksums {
     private static final int POLYNOMIAL = 0x82F6_3B78;
-    /** Slicing-by-8: row n is the CRC of a byte followed by n zeros. A start folds once per page, before the JDK's CRC32C is compiled. */
+    /**
+     * The slicing-by-8 table: row n holds the CRC of each byte followed by n zeros. It is used because startup combines one checksum per page before
+     * the JDK's CRC32C has been JIT-compiled.
+     */
     private static final int[] TABLE = newTable();
 
     private static int[] newTable() {
@@ -32,27 +33,27 @@ public final class Checksums {
         return table;
     }
 
-    /** CRC32C of memory outside the heap. */
+    /** Returns the CRC32C of off-heap memory. */
     public static int of(final long address, final int length) {
         return MemoryChecksum.update(0, address, length);
     }
 
-    /** CRC32C of a range of a buffer outside the heap. */
+    /** Returns the CRC32C of a range of an off-heap buffer. */
     public static int of(final DirectBuffer buffer, final int offset, final int length) {
         return MemoryChecksum.update(0, buffer.addressOffset() + offset, length);
     }
 
-    /** A checksum as text. */
+    /** Formats a checksum as eight hexadecimal digits. */
     public static String hex(final int checksum) {
         return HexFormat.of().toHexDigits(checksum);
     }
 
-    /** The file's checksum after one more block. */
+    /** Combines a file's running checksum with the checksum of its next block. */
     public int fold(final int fileChecksum, final int blockChecksum) {
         return ~(slice(4, ~fileChecksum) ^ slice(0, blockChecksum));
     }
 
-    /** The share in a CRC of four bytes that so many others follow. */
+    /** Returns the contribution to a CRC of a 4-byte word that is followed by {@code following} more bytes. */
     private static int slice(final int following, final int word) {
         final int row = following << 8;
         return TABLE[row + 768 + (word & 0xFF)] ^ TABLE[row + 512 + (word >>> 8 & 0xFF)] ^ TABLE[row + 256 + (word >>> 16 & 0xFF)] ^

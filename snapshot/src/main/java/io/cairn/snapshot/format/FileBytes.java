@@ -11,7 +11,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Whole reads and whole small files over the port. */
+/** Helpers for reading and writing snapshot files, and for telling damage from transient I/O errors. */
 public final class FileBytes {
     private FileBytes() {
     }
@@ -29,22 +29,23 @@ public final class FileBytes {
         }
     }
 
-    /** As {@link StorageFile#read}, with retries. */
+    /** Calls {@link StorageFile#read}, and retries it if it fails. */
     static int read(final StorageFile file, final long position, final MutableDirectBuffer dst, final int offset, final int length) {
         try {
             return file.read(position, dst, offset, length);
         } catch (final StorageException e) {
-            // The device is checked by requireDamage, which knows the other files.
+            // Assume here that the device works. requireDamage checks that later, because it knows the other files.
             return ReadRetry.repeat(file, e, () -> file.read(position, dst, offset, length), () -> true);
         }
     }
 
     /**
-     * Decides whether a failure shows that a snapshot is damaged: a file is missing or too short, or cannot be opened or read while another one can.
+     * Classifies an I/O failure. It counts as damage if the file is missing or truncated, or if it cannot be opened or read while other files on the
+     * device can.
      *
-     * @param dir of the snapshot.
+     * @param dir the snapshot's directory.
      * @return the message for a finding.
-     * @throws StorageException if the failure may pass.
+     * @throws StorageException if the failure may be transient.
      */
     public static String requireDamage(final StorageIo io, final Path dir, final StorageException failure) {
         final boolean isUnopenable = failure.kind() == StorageException.Kind.IO && ReadRetry.isLastingAtOpen(io, failure);
@@ -58,7 +59,7 @@ public final class FileBytes {
         return failure.getMessage();
     }
 
-    /** Whether another file of this snapshot, or the manifest of another snapshot, can be read. */
+    /** Returns true if another file of this snapshot, or the manifest of another snapshot, can be read. */
     private static boolean isDeviceUsable(final StorageIo io, final Path dir, final Path failed) {
         return Stream.of(SnapshotLayout.MANIFEST_NAME, PageIndex.FILE_NAME, PageFile.FILE_NAME).map(dir::resolve)
             .anyMatch(file -> !file.equals(failed) && isReadable(io, file)) ||
@@ -74,7 +75,7 @@ public final class FileBytes {
         }
     }
 
-    /** The bytes of a small file. */
+    /** Reads a whole file, and treats one longer than {@code lengthMax} as damaged. */
     public static byte[] readAll(final StorageIo io, final Path path, final int lengthMax) {
         try (StorageFile file = io.open(path, OpenMode.READ)) {
             final long size = file.size();
@@ -87,7 +88,7 @@ public final class FileBytes {
         }
     }
 
-    /** Writes a small new file and forces it. */
+    /** Creates a file with the given content and fsyncs it. */
     public static void writeAll(final StorageIo io, final Path path, final byte[] bytes) {
         try (StorageFile file = io.open(path, OpenMode.CREATE_NEW)) {
             file.write(0, new UnsafeBuffer(bytes), 0, bytes.length);

@@ -1,12 +1,12 @@
 package io.cairn.snapshot.format;
 
 /**
- * One thing that is wrong in a snapshot.
+ * One defect found in a snapshot.
  *
- * @param file    path below the snapshot's directory.
- * @param offset  byte in the file where the damage is or was noticed: exact when one flipped bit explains it, else the start of the damaged block.
- * @param page    id of the damaged page, or −1.
- * @param message what is wrong.
+ * @param file the path within the snapshot's directory.
+ * @param offset the byte offset of the damage: exact if a single flipped bit explains it, otherwise the start of the damaged block.
+ * @param page the id of the damaged page, or -1.
+ * @param message a description of the defect.
  */
 public record Finding(String file, long offset, int page, String message) {
 }

@@ -3,9 +3,7 @@ package io.cairn.snapshot.format;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Collects what is wrong with one snapshot; bounded, so that a file of zeros does not fill the memory with reports.
- */
+/** Collects the defects found in one snapshot. Only the first 1,000 are kept, so that a zeroed file cannot fill the heap with reports. */
 public final class Findings {
     private static final int COUNT_MAX = 1_000;
     private final String snapshot;
@@ -16,7 +14,6 @@ public final class Findings {
         this.snapshot = snapshot;
     }
 
-    /** Name of the snapshot. */
     public String snapshot() {
         return snapshot;
     }
@@ -28,7 +25,9 @@ public final class Findings {
         }
     }
 
-    /** A block of a file whose checksum does not match: the flipped byte if there is one, else the block's start. */
+    /**
+     * Records a checksum mismatch. The reported offset is that of the corrupt byte if one flipped bit explains it, otherwise the start of the block.
+     */
     public void addChecksum(final String file, final long offset, final int page, final int length, final int computed, final int stated) {
         final int flipped = BitFlip.offset(length, computed, stated);
         add(file, flipped < 0 ? offset : offset + flipped, page, "checksum of " + length + " bytes at " + offset + " is " +
@@ -43,7 +42,7 @@ public final class Findings {
         return total;
     }
 
-    /** The first of them, in the order they were found. */
+    /** Returns the retained findings in the order in which they were found. */
     public synchronized List<Finding> list() {
         return List.copyOf(found);
     }

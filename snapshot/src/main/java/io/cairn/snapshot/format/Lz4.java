@@ -12,15 +12,15 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * The LZ4 implementation: native where its library loads, otherwise pure Java. Both write the same format. Only calls that every release of lz4-java
- * has are used, because Kafka may bring another one.
+ * Selects the LZ4 implementation: native if its library loads, otherwise pure Java. Both write the same format. Only methods present in every
+ * lz4-java release are used, because Kafka may put another version on the class path.
  */
 final class Lz4 {
     private static final Path MAPPINGS = Path.of("/proc/self/maps");
     private static final LZ4Factory FACTORY = factory();
 
     static final LZ4Compressor COMPRESSOR = FACTORY.fastCompressor();
-    /** Checks the bounds of both buffers, whatever the input. */
+    /** The safe decompressor checks the bounds of both buffers, even for corrupt input. */
     static final LZ4SafeDecompressor DECOMPRESSOR = FACTORY.safeDecompressor();
 
     private Lz4() {
@@ -39,8 +39,8 @@ final class Lz4 {
     }
 
     /**
-     * lz4-java deletes its temporary copy only at an orderly exit, and never one that has a lock file, so each killed process would leave one
-     * behind. A library that is loaded no longer needs its file.
+     * Deletes the temporary file from which the native library was loaded. lz4-java deletes it only on an orderly exit, and never cleans up a copy
+     * that has a lock file, so each killed process would leak one.
      */
     private static void deleteExtractedLibrary() {
         try (Stream<String> mappings = Files.lines(MAPPINGS, StandardCharsets.ISO_8859_1)) {
@@ -51,7 +51,7 @@ final class Lz4 {
                 }
             }
         } catch (final IOException | RuntimeException leftForTheExit) {
-            // As on a system without /proc.
+            // Without /proc, for example, lz4-java is left to delete the file at exit.
         }
     }
 }

@@ -10,10 +10,8 @@ import java.nio.file.Path;
 import static io.cairn.snapshot.format.MachineFiles.BLOCK_LENGTH;
 
 /**
- * Writes a machine's own files one after the other: bytes as they come, or a file that is there already, copied or taken over slice by slice. Every
- * file is checksummed in blocks of 64 KiB whose checksums go to {@code machine.idx} in the same order.
- *
- * <p>Owner: the Snapshotter.
+ * Writes a state machine's own files into a snapshot, one after another. A file is either streamed, copied from an existing file, or moved into
+ * place. Each file is checksummed in 64 KiB blocks, and the checksums go into {@code machine.idx} in the same order. Runs on the Snapshotter.
  */
 public final class MachineFileWriter implements AutoCloseable {
     private final StorageIo io;
@@ -32,7 +30,7 @@ public final class MachineFileWriter implements AutoCloseable {
     private int checksum;
     private long bytesWritten;
 
-    /** Into the directory of the snapshot that the header is of; nothing is made there before the first file. */
+    /** Creates a writer for the snapshot directory {@code dir}. Nothing is created there until the first file is started. */
     public MachineFileWriter(final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final long forceBytes) {
         this.io = io;
         this.dir = dir;
@@ -41,19 +39,19 @@ public final class MachineFileWriter implements AutoCloseable {
         this.forceBytes = forceBytes;
     }
 
-    /** Begins a file that {@link #write} appends to; the one before has ended. */
+    /** Starts a file that {@link #write} appends to. The previous file must have been ended. */
     public void begin(final String name) {
         start(name);
         target = io.open(dir.resolve(path), OpenMode.CREATE_NEW);
     }
 
-    /** Begins a copy of a file, which {@link #takeSlice} makes. */
+    /** Starts copying an existing file; {@link #takeSlice} copies the data. */
     public void beginCopy(final Path original, final String name) {
         source = io.open(original, OpenMode.READ);
         begin(name);
     }
 
-    /** Takes a file over without copying it; {@link #takeSlice} reads it for its checksums. */
+    /** Moves an existing file into the snapshot without copying it; {@link #takeSlice} then reads it to compute its checksums. */
     public void beginInPlace(final Path original, final String name) {
         start(name);
         io.rename(original, dir.resolve(path));
@@ -74,7 +72,7 @@ public final class MachineFileWriter implements AutoCloseable {
         checksum = 0;
     }
 
-    /** Appends to the file that was begun last. */
+    /** Appends bytes to the current file. */
     public void write(final DirectBuffer bytes, final int offset, final int length) {
         if (target == null) {
             throw new IllegalStateException("a machine wrote to its snapshot before it began a file: call begin(name) first");
@@ -92,12 +90,12 @@ public final class MachineFileWriter implements AutoCloseable {
         }
     }
 
-    /** True while a file is being copied or taken over. */
+    /** Returns true while an existing file is being copied or checksummed. */
     public boolean isTaking() {
         return source != null;
     }
 
-    /** The next slice of a file that is copied or taken over; returns its length, 0 when all of it is here. */
+    /** Copies or checksums the next slice of the existing file. Returns its length, or 0 at the end of the file. */
     public int takeSlice() {
         final int length = (int)Math.min(buffers.slice().capacity(), source.size() - position);
         if (length > 0) {
@@ -127,7 +125,7 @@ public final class MachineFileWriter implements AutoCloseable {
         buffered = 0;
     }
 
-    /** Ends and forces the file that was begun last; returns what it must be from now on, or null if there is none. */
+    /** Fsyncs and closes the current file. Returns its name, length and checksum, or null if no file is open. */
     public StoredFile end() {
         if (target == null && source == null) {
             return null;
@@ -148,7 +146,7 @@ public final class MachineFileWriter implements AutoCloseable {
         return new StoredFile(path, position, checksum);
     }
 
-    /** Ends the index, after the last file; returns what it must be from now on, or null if there were no files. */
+    /** Fsyncs and closes the checksum index after the last file. Returns its name, length and checksum, or null if there were no files. */
     public StoredFile finish() {
         if (indexWriter == null) {
             return null;
@@ -160,7 +158,7 @@ public final class MachineFileWriter implements AutoCloseable {
         return new StoredFile(MachineFiles.INDEX_NAME, indexWriter.lengthBytes(), indexWriter.checksum());
     }
 
-    /** Bytes written so far, without those of files that were taken over. */
+    /** Returns the bytes written so far, excluding files that were moved into place. */
     public long bytesWritten() {
         return bytesWritten;
     }

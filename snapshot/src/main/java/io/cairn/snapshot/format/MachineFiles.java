@@ -15,13 +15,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The files that a machine with storage of its own added, {@code machine/<name>}, and their index {@code machine.idx}: checked blocks whose
- * payload is
+ * Reads and verifies a state machine's own files in a snapshot, {@code machine/<name>}, and their checksum index. The index, {@code machine.idx},
+ * consists of checksummed blocks with this payload:
+ *
  * <pre>
  *   0 i64 magic   8 i32 version   12 i32 zero   16 i64 index   24 i64 term   32 i64 created ms
  *  40 CRC32C of each block of 64 KiB (the last one of a file shorter) of each machine file in the order of the manifest
  * </pre>
- * A snapshot without such files has no index.
+ *
+ * <p>A snapshot without such files has no index.
  */
 public final class MachineFiles implements SnapshotSource {
     public static final String DIRECTORY = "machine";
@@ -40,12 +42,12 @@ public final class MachineFiles implements SnapshotSource {
         this.files = files;
     }
 
-    /** Path of a machine's file below the snapshot's directory. */
+    /** Returns the path of a state machine's file relative to the snapshot's directory. */
     public static String relativePath(final String name) {
         return DIRECTORY + '/' + name;
     }
 
-    /** The machine's files of a snapshot. */
+    /** Returns the state machine's files among those of a snapshot. */
     public static List<StoredFile> of(final SnapshotLayout layout) {
         final List<StoredFile> files = new ArrayList<>();
         for (final StoredFile file : layout.files()) {
@@ -65,13 +67,13 @@ public final class MachineFiles implements SnapshotSource {
         out.putLong(header.createdMs());
     }
 
-    /** The files of a snapshot as a source for the machine; they must have been {@link #check}ed. */
+    /** Returns the source from which a state machine restores its files. They must have passed {@link #check}. */
     public static SnapshotSource source(final StorageIo io, final Path dir, final SnapshotLayout layout) {
         final List<StoredFile> files = of(layout);
         return files.isEmpty() ? SnapshotSource.EMPTY : new MachineFiles(io, dir, files);
     }
 
-    /** Reads and checks every byte of the machine's files and of their index; returns bytes read. */
+    /** Verifies every byte of the state machine's files and their index, and returns the bytes read. */
     public static long check(final StorageIo io, final Path dir, final SnapshotLayout layout, final Findings findings) {
         final List<StoredFile> files = of(layout);
         if (files.isEmpty()) {
@@ -185,7 +187,7 @@ public final class MachineFiles implements SnapshotSource {
         return dir.resolve(relativePath(name)).toString();
     }
 
-    /** Where the checksums of one file's blocks begin. */
+    /** The offset in the index at which one file's block checksums start. */
     private record Expected(CheckedBlocksReader index, int offset) {
     }
 }

@@ -2,22 +2,18 @@ package io.cairn.snapshot.format;
 
 import java.util.Arrays;
 
-/**
- * A set of page ids below a bound, one bit each. Reused from snapshot to snapshot; grows, never shrinks.
- *
- * <p>Owner: one thread.
- */
+/** A set of page ids below a bound, with one bit per id. It is reused between snapshots, and its array never shrinks. Not thread-safe. */
 public final class PageBitmap {
     private long[] words = new long[0];
     private int pageCount;
     private int cardinality;
 
-    /** Words of 64 bits that hold {@code pageCount} bits. */
+    /** Returns the number of 64-bit words needed for {@code pageCount} bits. */
     public static int wordCount(final int pageCount) {
         return (int)((pageCount + 63L) >>> 6);
     }
 
-    /** Empties the set and bounds it anew. */
+    /** Empties the set and sets its exclusive upper bound. */
     public void reset(final int bound) {
         final int count = wordCount(bound);
         if (words.length < count) {
@@ -29,7 +25,7 @@ public final class PageBitmap {
         cardinality = 0;
     }
 
-    /** Adds a page; false if it was there already or is out of bounds. */
+    /** Adds a page. Returns false if it was already present or is out of bounds. */
     public boolean add(final int pageId) {
         if (pageId < 0 || pageId >= pageCount) {
             return false;
@@ -62,7 +58,7 @@ public final class PageBitmap {
         return cardinality;
     }
 
-    /** Bit {@code n} stands for the page {@code 64 * i + n}. */
+    /** Returns word {@code i} of the bitmap, whose bit {@code n} represents page {@code 64 * i + n}. */
     public long word(final int i) {
         return words[i];
     }
@@ -72,7 +68,7 @@ public final class PageBitmap {
         words[i] = value;
     }
 
-    /** The first member at or above {@code from}, or the bound. */
+    /** Returns the lowest page id in the set that is at least {@code from}, or the bound if there is none. */
     public int next(final int from) {
         if (from >= pageCount) {
             return pageCount;
@@ -89,7 +85,7 @@ public final class PageBitmap {
         return (i << 6) + Long.numberOfTrailingZeros(word);
     }
 
-    /** Members below {@code pageId}. */
+    /** Returns how many pages in the set have an id below {@code pageId}. */
     public int rank(final int pageId) {
         int rank = 0;
         final int whole = pageId >>> 6;
@@ -104,7 +100,6 @@ public final class PageBitmap {
         return (pageCount & 63) == 0 || (words[wordCount(pageCount) - 1] >>> pageCount) == 0;
     }
 
-    /** Does every member of this belong to the other too? */
     boolean isSubsetOf(final PageBitmap other) {
         for (int i = 0; i < wordCount(pageCount); i++) {
             final long theirs = i < wordCount(other.pageCount) ? other.words[i] : 0;
@@ -115,7 +110,10 @@ public final class PageBitmap {
         return true;
     }
 
-    /** Moves those members of {@code source} to this set that are also in {@code filter}, which has the same bound as this set. */
+    /**
+     * Moves the pages that are in both {@code source} and {@code filter} from {@code source} to this set. The filter must have the same bound as this
+     * set.
+     */
     public void takeFrom(final PageBitmap source, final PageBitmap filter) {
         for (int i = 0, count = wordCount(Math.min(pageCount, source.pageCount)); i < count; i++) {
             final long taken = source.words[i] & filter.words[i];
@@ -124,14 +122,13 @@ public final class PageBitmap {
         }
     }
 
-    /** A set of the same pages. */
     public PageBitmap copy() {
         final PageBitmap copy = new PageBitmap();
         copy.copyFrom(this);
         return copy;
     }
 
-    /** Becomes a copy of the other. */
+    /** Replaces this set's bound and contents with those of {@code other}. */
     public void copyFrom(final PageBitmap other) {
         reset(other.pageCount);
         System.arraycopy(other.words, 0, words, 0, wordCount(pageCount));

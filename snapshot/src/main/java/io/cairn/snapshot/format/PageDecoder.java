@@ -11,21 +11,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * Turns records into pages. Any thread. A thread borrows a scratch buffer for the microseconds that decoding takes and never during I/O, so a few
- * buffers serve any number of threads.
+ * Decodes stored records into pages. Thread-safe. A thread borrows a pooled buffer only for the microseconds that decoding takes and never during
+ * I/O, so a few buffers serve any number of threads.
  */
 public final class PageDecoder {
-    /** Beyond these, a buffer is mapped for one page and stays until a garbage collection. */
+    /** The pool size. If the pool is empty, a thread maps a temporary buffer, which only a garbage collection frees. */
     private static final int BUFFERS = Math.max(64, 4 * Runtime.getRuntime().availableProcessors());
-    /** A mapping in a static pool keeps this class loader alive. The first buffers are therefore direct ones, of which a JVM may have little. */
+    /**
+     * The first buffers are direct ones, because a mapped buffer in a static pool would keep this class loader alive. Later ones are mapped, because
+     * a JVM may have little direct memory.
+     */
     private static final int DIRECT_BUFFERS = 16;
     private static final AtomicLong ALLOCATED = new AtomicLong();
-    /** Slots have a cache line each, and each thread begins at its own. */
+    /** Spaces the pool slots a cache line apart. Each thread starts searching at its own slot. */
     private static final int STRIDE = 16;
     private static final int SIZE = PageDescriptor.PAGE_SIZE_MAX;
-    /** An LZ4 block with every kind of step: a literal, a match, and the closing literals. */
+    /** A minimal LZ4 block that exercises every decoding step: a literal, a match, and the final literals. */
     private static final byte[] LZ4_SAMPLE = {0x1F, 0, 1, 0, 32, 0x50, 0, 0, 0, 0, 0};
-    /** Each holds a record, then a page. */
+    /** The pool of free buffers. Each has room for a record followed by a decoded page. */
     private static final AtomicReferenceArray<ByteBuffer> FREE = new AtomicReferenceArray<>(BUFFERS * STRIDE);
 
     private static volatile boolean isPrepared;
@@ -33,7 +36,10 @@ public final class PageDecoder {
     private PageDecoder() {
     }
 
-    /** Runs each codec once. A page miss on a nearly full stack could overflow it in a static initializer, which would disable the codec for good. */
+    /**
+     * Runs each codec once to initialize its classes. Otherwise a page miss on a nearly full stack could overflow inside a static initializer, which
+     * would disable the codec permanently.
+     */
     public static void prepare() {
         if (isPrepared) {
             return;
@@ -49,13 +55,13 @@ public final class PageDecoder {
     }
 
     /**
-     * Verifies the checksum of a record, and only then decodes it.
+     * Verifies a record's checksum and then decodes it.
      *
-     * @param place    {@link PageRecord#isValid valid}.
-     * @param record   address of the bytes that were read; may be that of the page.
-     * @param page     address for the result.
-     * @param findings takes what is wrong; may be null.
-     * @return false if the record is damaged, or is that of another page.
+     * @param place the record's location, which must be {@linkplain PageRecord#isValid valid}.
+     * @param record the address of the bytes read from disk, which may equal {@code page}.
+     * @param page the address that receives the decoded page.
+     * @param findings collects any damage; may be null.
+     * @return false if the record is damaged or belongs to another page.
      */
     public static boolean read(
         final int pageId, final long place, final int checksum, final long record, final long page, final int pageSize, final Findings findings) {
@@ -78,7 +84,7 @@ public final class PageDecoder {
         return false;
     }
 
-    /** @return false if the bytes are no page in that encoding. */
+    /** Decodes a record. Returns false if its bytes are not a valid page in that encoding. */
     static boolean decode(final int encoding, final long record, final int length, final long page, final int pageSize) {
         if (encoding == PageRecord.RAW) {
             if (record != page) {
@@ -121,7 +127,7 @@ public final class PageDecoder {
         }
     }
 
-    @SuppressWarnings("deprecation") // threadId() needs JDK 19.
+    @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
     private static int firstSlot() {
         return (int)(Thread.currentThread().getId() % BUFFERS) * STRIDE;
     }

@@ -7,23 +7,22 @@ import org.agrona.UnsafeApi;
 import java.nio.ByteBuffer;
 
 /**
- * Turns pages into records. The free and dead bytes are dropped; the rest is compressed if that saves an eighth.
- *
- * <p>Owner: the Snapshotter.
+ * Encodes pages as records for a snapshot file. A page's unused bytes are dropped, and LZ4 is used if it saves at least another eighth. Runs on the
+ * Snapshotter.
  */
 public final class PageEncoder {
-    /** After so many incompressible pages in a row, only one in so many is tried. */
+    /** After this many consecutive incompressible pages, compression is tried on only one page in this many. */
     private static final int PROBE_INTERVAL = 16;
 
     private final int pageSize;
     private final boolean isRaw;
     private final UnusedBytes unused;
-    /** The page, then its compressed form. */
+    /** Holds the input page followed by its compressed form. */
     private final ByteBuffer memory;
     private final long page;
     private int failures;
 
-    /** @param formatVersion of the snapshot that is written. */
+    /** @param formatVersion the format of the snapshot being written. Before format 3, pages are stored raw. */
     public PageEncoder(final int pageSize, final int formatVersion) {
         this.pageSize = pageSize;
         isRaw = formatVersion < SnapshotLayout.RECORDS_VERSION;
@@ -32,15 +31,12 @@ public final class PageEncoder {
         page = BufferUtil.address(memory);
     }
 
-    /** Where the caller puts the page for {@link #encode}. */
+    /** Returns the address to which the caller must copy the page before calling {@link #encode}. */
     public long pageAddress() {
         return page;
     }
 
-    /**
-     * @param target has room for a page.
-     * @return the {@link PageRecord entry} of the record there.
-     */
+    /** Encodes the page to {@code target}, which must have room for a whole page. Returns the record's {@linkplain PageRecord index entry}. */
     public int encode(final long target) {
         if (!isRaw) {
             unused.clear(page);
@@ -61,7 +57,7 @@ public final class PageEncoder {
         return PageRecord.entry(PageRecord.RAW, pageSize);
     }
 
-    /** Frees the memory. Harmless the second time. */
+    /** Frees the buffer. Idempotent. */
     public void close() {
         BufferUtil.free(memory);
     }

@@ -8,9 +8,11 @@ import java.util.zip.CRC32C;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * {@code pages.dat}: a header of 4,096 bytes (see {@link PageHeader}, zeros, CRC32C of bytes 0..4091 at 4092), then the {@link PageRecord records}
- * of the stored pages in order of id, without gaps. In a full snapshot of version 1, page <i>i</i> is at {@code 4096 + i × pageSize} and everything
- * else is zero or a hole. Lengths and checksums are in {@code pages.idx}. Blocks of the file's checksum: the header, then every record.
+ * The layout of {@code pages.dat}. The file starts with a 4,096-byte header block: a {@link PageHeader}, zeros, and at offset 4092 the CRC32C of
+ * bytes 0..4091. The {@linkplain PageRecord records} of the stored pages follow in id order, without gaps.
+ *
+ * <p>In a full snapshot of format 1, page <i>i</i> is instead at {@code 4096 + i * pageSize}, and all other bytes are zeros or holes. Record lengths
+ * and checksums are in {@code pages.idx}. The file's checksum combines that of the header block with that of each record.
  */
 public final class PageFile {
     public static final String FILE_NAME = "pages.dat";
@@ -20,12 +22,14 @@ public final class PageFile {
     private PageFile() {
     }
 
-    /** Where a page is before format 3: by its rank among the stored ones in a dense file, otherwise by its id. */
+    /**
+     * Returns a page's file position in formats before 3. The slot is the page's rank among the stored pages in a dense file, and its id otherwise.
+     */
     public static long position(final int slot, final int pageSize) {
         return HEADER_LENGTH + (long)slot * pageSize;
     }
 
-    /** Length of the file of a snapshot before format 3, and its upper bound from then on. */
+    /** Returns the file's exact length in formats before 3, and an upper bound from format 3 on. */
     public static long lengthBytes(final PageHeader header) {
         return position(header.isDense() ? header.storedPages() : header.pageCount(), header.pageSize());
     }
@@ -39,14 +43,14 @@ public final class PageFile {
         return crc;
     }
 
-    /** The checksum of the header block. */
+    /** Computes the checksum that the header block must have. */
     public static int headerChecksum(final PageHeader header) {
         final CRC32C crc = new CRC32C();
         crc.update(Arrays.copyOf(header.encode(PageHeader.PAGES_MAGIC).byteArray(), HEADER_CRC_OFFSET));
         return (int)crc.getValue();
     }
 
-    /** Checks the header block against what the manifest says. */
+    /** Verifies the header block's checksum, and compares its fields with the manifest. */
     public static void checkHeader(final UnsafeBuffer block, final PageHeader header, final Findings findings) {
         final int computed = Checksums.of(block, 0, HEADER_CRC_OFFSET);
         final int stated = block.getInt(HEADER_CRC_OFFSET, LITTLE_ENDIAN);

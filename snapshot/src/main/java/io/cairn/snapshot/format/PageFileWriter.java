@@ -14,13 +14,11 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Writes {@code pages.dat} and {@code pages.idx} side by side, a slice at a time, pages in ascending order of id. Pages that lie close together
- * go out in one write, and in a file that is not dense short gaps as zeros; long gaps become holes.
- *
- * <p>Owner: the Snapshotter.
+ * Writes {@code pages.dat} and {@code pages.idx} together, a slice at a time, in ascending order of page id. Nearby pages are combined into one
+ * write. In a sparse file (format 1), short gaps are written as zeros and long gaps become holes. Runs on the Snapshotter.
  */
 public final class PageFileWriter implements AutoCloseable {
-    /** A gap is written as zeros up to this length and skipped from it on: one large write is cheaper than two with a seek between. */
+    /** Gaps up to this length are written as zeros, because one large write is cheaper than two with a seek between them. Longer gaps are skipped. */
     private static final int GAP_BYTES_MAX = 32 << 10;
 
     private static final int BLOCK_LENGTH = 4096;
@@ -38,16 +36,19 @@ public final class PageFileWriter implements AutoCloseable {
     private int nextPage;
     private int writtenPages;
     private long position = PageFile.HEADER_LENGTH;
-    /** The checksum and the entry of each written page; null unless they are kept. Off the heap, whose budget for a page has no room for it. */
+    /**
+     * The checksum and index entry of each written page, or null unless {@link #keepRecords} was called. Off-heap, because the heap budget per page
+     * does not cover it.
+     */
     private NativeBlock records;
     private long unforcedBytes;
     private int syncedPages;
     private int syncedEndPage;
 
     /**
-     * Makes both files; the page sets must be in the buffers.
+     * Creates both files. The buffers must already hold the live and stored page sets.
      *
-     * @param uncachedBytes asked before each slice: 0 to write through the system's page cache, else the length of a write that bypasses it.
+     * @param uncachedBytes called before each slice. It returns the length of a direct I/O write, or 0 to write through the OS page cache.
      */
     public PageFileWriter(
         final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final LongSupplier forceBytes,
@@ -68,7 +69,7 @@ public final class PageFileWriter implements AutoCloseable {
         indexWriter = new CheckedBlocksWriter(index, buffers.pageIndex(), buffers.checksums());
     }
 
-    /** Writes the headers and the page sets. */
+    /** Writes both file headers, and the bitmaps of live and stored pages. */
     public void begin() {
         final int crc = PageFile.encodeHeader(header, buffers.slice());
         pages.write(0, buffers.slice(), 0, PageFile.HEADER_LENGTH);
@@ -78,9 +79,9 @@ public final class PageFileWriter implements AutoCloseable {
     }
 
     /**
-     * Keeps what {@link #forEachSynced} needs. Call it before the first slice.
+     * Starts recording the data that {@link #forEachSynced} needs. Call it before the first slice.
      *
-     * @return the memory, which the caller closes after the last slice and the last {@link #forEachSynced}.
+     * @return the memory used, which the caller must close after the last slice and the last {@link #forEachSynced}.
      */
     public NativeBlock keepRecords() {
         records = new NativeBlock((long)stored.cardinality() * Long.BYTES);
@@ -91,7 +92,7 @@ public final class PageFileWriter implements AutoCloseable {
         return nextPage >= header.pageCount();
     }
 
-    /** Writes the next pages, at most a buffer of them; returns bytes written. */
+    /** Writes at most one buffer of pages, and returns the bytes written. */
     public int writeSlice(final PageProvider provider) {
         final int uncachedLength = uncachedBytes.getAsInt();
         final boolean isUncached = uncachedLength > 0;
@@ -101,7 +102,7 @@ public final class PageFileWriter implements AutoCloseable {
         final UnsafeBuffer slice = isUncached ? uncachedSlice : buffers.slice();
         final int pageSize = header.pageSize();
         final long start = header.isDense() ? position : PageFile.position(nextPage, pageSize);
-        // A write that bypasses the system's cache needs the same alignment in memory as in the file.
+        // Direct I/O requires the data to have the same block alignment in memory as in the file.
         final int offset = isUncached ? (int)(start % BLOCK_LENGTH) : 0;
         final int capacity = (int)(isUncached ? Math.min(slice.capacity(), forceBytes.getAsLong()) : slice.capacity()) - offset;
         final int gapMax = Math.max(pageSize, GAP_BYTES_MAX);
@@ -143,7 +144,7 @@ public final class PageFileWriter implements AutoCloseable {
         return PageRecord.length(entry);
     }
 
-    /** The partial blocks at both ends go through the system's cache. */
+    /** Writes whole blocks with direct I/O, and the partial blocks at either end through the OS page cache. */
     private void writeUncached(final long start, final int offset, final int length) {
         final int head = Math.min(length, -offset & BLOCK_LENGTH - 1);
         final int tail = (length - head) % BLOCK_LENGTH;
@@ -165,37 +166,37 @@ public final class PageFileWriter implements AutoCloseable {
         syncedEndPage = nextPage;
     }
 
-    /** The pages that the file is to hold. */
+    /** Returns the set of pages that the finished file will hold. */
     public PageBitmap stored() {
         return stored;
     }
 
-    /** The first of them that is not written yet. */
+    /** Returns the id of the next page to be written. */
     public int nextPage() {
         return nextPage;
     }
 
-    /** How many of them are written. */
+    /** Returns the number of pages written so far. */
     public int writtenPages() {
         return writtenPages;
     }
 
-    /** Bytes of their records. */
+    /** Returns the total length of the page records written so far. */
     public long recordBytes() {
         return header.isDense() ? position - PageFile.HEADER_LENGTH : (long)writtenPages * header.pageSize();
     }
 
-    /** How many of them are written and fsynced. */
+    /** Returns the number of pages that have been written and fsynced. */
     public int syncedPages() {
         return syncedPages;
     }
 
-    /** Whether a page belongs into the file and is not fsynced yet. */
+    /** Returns true if the page belongs in this file but has not been fsynced yet. */
     public boolean isAhead(final int pageId) {
         return pageId >= syncedEndPage && stored.contains(pageId);
     }
 
-    /** Gives the pages that are written and fsynced. */
+    /** Visits each page that has been written and fsynced. */
     public void forEachSynced(final PlaceConsumer consumer) {
         long next = PageFile.HEADER_LENGTH;
         for (int rank = 0, page = stored.next(0); rank < syncedPages; rank++, page = stored.next(page + 1)) {
@@ -207,7 +208,7 @@ public final class PageFileWriter implements AutoCloseable {
         }
     }
 
-    /** Ends both files and forces them; returns what they must be from now on. */
+    /** Completes, fsyncs and closes both files, and returns their names, lengths and checksums. */
     public List<StoredFile> finish() {
         final long length = header.isDense() ? position : PageFile.lengthBytes(header);
         if (pages.size() != length) {

@@ -5,7 +5,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The header that {@code pages.dat} and {@code pages.idx} begin with, so that each says by itself what it is and which snapshot it belongs to.
+ * The header at the start of {@code pages.dat} and {@code pages.idx}. It identifies the file type and the snapshot that the file belongs to.
+ *
  * <pre>
  *   0 i64 magic        8 i32 version     12 i32 kind (0 full, 1 incremental)
  *  16 i32 page size   20 i32 page count  24 i32 live pages   28 i32 stored pages
@@ -14,38 +15,38 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *  56 i64 index       64 i64 term        72 i64 created ms                            little-endian
  * </pre>
  *
- * @param version       of the snapshot format.
- * @param index         last included index.
- * @param term          of that entry.
- * @param createdMs     wall clock when the snapshot was begun.
- * @param epoch         of the frozen root.
- * @param catalogRoot   page id of the catalog's root.
- * @param pageSize      bytes.
- * @param pageCount     page ids are below this.
- * @param livePages     pages reachable from the root.
- * @param storedPages   pages in the snapshot's own file: all live ones when full.
- * @param isIncremental true if the other live pages are in what the snapshot is built on.
- * @param baseEpoch     the base's epoch, or −1 when full.
+ * @param version the snapshot format version.
+ * @param index the index of the last included log entry.
+ * @param term the term of that entry.
+ * @param createdMs the wall-clock time at which the snapshot was started.
+ * @param epoch the epoch of the frozen root.
+ * @param catalogRoot the page id of the table catalog's root.
+ * @param pageSize the page size in bytes.
+ * @param pageCount the exclusive upper bound of the page ids.
+ * @param livePages the number of pages reachable from the root.
+ * @param storedPages the number of pages in this snapshot's own file, which equals {@code livePages} in a full snapshot.
+ * @param isIncremental true if the remaining live pages are stored in the snapshot's bases.
+ * @param baseEpoch the base's epoch, or -1 for a full snapshot.
  */
 public record PageHeader(
     int version, long index, long term, long createdMs, long epoch, int catalogRoot, int pageSize, int pageCount, int livePages, int storedPages,
     boolean isIncremental, long baseEpoch) {
-    /** Length in bytes. */
+    /** The encoded length of the header in bytes. */
     public static final int LENGTH = 80;
     static final long PAGES_MAGIC = 0x3147504E52494143L; // "CAIRNPG1"
     static final long INDEX_MAGIC = 0x3158444E52494143L; // "CAIRNDX1"
 
-    /** Whether the stored pages follow each other without gaps. Only a full snapshot of version 1 has each page at its id instead. */
+    /** Returns true if the stored pages follow each other without gaps. Only a full snapshot of format 1 places each page by its id instead. */
     public boolean isDense() {
         return isIncremental || version > SnapshotLayout.FIRST_VERSION;
     }
 
-    /** Whether the index has an encoding and a length for each stored page. */
+    /** Returns true if the page index holds an encoding and a length for each stored page, as it does from format 3 on. */
     public boolean hasRecords() {
         return version >= SnapshotLayout.RECORDS_VERSION;
     }
 
-    /** The bytes of the header in a file of that magic. */
+    /** Encodes the header for the file type identified by {@code magic}. */
     UnsafeBuffer encode(final long magic) {
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
         buffer.putLong(0, magic, LITTLE_ENDIAN);

@@ -9,14 +9,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * {@code pages.idx}: which pages are live, which are stored here, and how. Payload of checked blocks:
+ * The contents of {@code pages.idx}: which pages are live, which of them this snapshot stores, and how they are encoded. The file consists of
+ * checksummed blocks with this payload:
+ *
  * <pre>
  *   header (80) | live bitmap: ceil(pageCount / 64) × i64 | stored bitmap: the same, only when incremental
  *   | for each stored page in order of id: CRC32C of its record i32, and from format 3 on its {@link PageRecord entry} i32
  * </pre>
- * A page that is live but not stored here is in the base or below. A page that is not live is free.
  *
- * <p>Owner: one thread while it is loaded; read-only afterwards.
+ * <p>A live page that is not stored here is in one of the snapshot's bases. A page that is not live is free. One thread loads the index, and it is
+ * read-only afterwards.
  */
 public final class PageIndex implements AutoCloseable {
     public static final String FILE_NAME = "pages.idx";
@@ -33,7 +35,7 @@ public final class PageIndex implements AutoCloseable {
         this.checksumsOffset = checksumsOffset;
     }
 
-    /** Writes everything before the checksums; they follow with {@link CheckedBlocksWriter#putInt} as pages are written. */
+    /** Writes the header and the bitmaps. The caller appends each page's checksum with {@link CheckedBlocksWriter#putInt} as it writes the page. */
     static void writeHead(final CheckedBlocksWriter out, final PageHeader header, final PageBitmap live, final PageBitmap stored) {
         final UnsafeBuffer bytes = header.encode(PageHeader.INDEX_MAGIC);
         for (int offset = 0; offset < PageHeader.LENGTH; offset += Long.BYTES) {
@@ -50,11 +52,7 @@ public final class PageIndex implements AutoCloseable {
         }
     }
 
-    /**
-     * Loads and checks the index of a snapshot.
-     *
-     * @return the index, or null if the findings say why there is none.
-     */
+    /** Loads and verifies a snapshot's page index. Returns null if it is damaged, and adds the reason to {@code findings}. */
     public static PageIndex load(final StorageIo io, final Path dir, final SnapshotLayout layout, final Findings findings) {
         final StoredFile file = layout.file(FILE_NAME, findings);
         if (file == null) {
@@ -101,7 +99,7 @@ public final class PageIndex implements AutoCloseable {
         return index;
     }
 
-    /** Pages reachable from the root, in a new bitmap. It is not kept, because a chain needs it of its top only and may have many elements. */
+    /** Returns a new bitmap of the pages reachable from the root. It is not cached, because a long chain needs it only for the newest snapshot. */
     public PageBitmap readLive() {
         final PageBitmap live = new PageBitmap();
         live.reset(header.pageCount());
@@ -111,23 +109,23 @@ public final class PageIndex implements AutoCloseable {
         return live;
     }
 
-    /** Pages in this snapshot's own file. */
+    /** Returns the set of pages stored in this snapshot's own file. */
     public PageBitmap stored() {
         return stored;
     }
 
-    /** CRC32C of the stored page with this rank among the stored ones. */
+    /** Returns the CRC32C of the n-th stored page, where n is {@code rank}. */
     public int checksum(final int rank) {
         return reader.getInt(checksumsOffset + rank * stride(header));
     }
 
-    /** The {@link PageRecord entry} of the stored page with this rank. It is not validated. */
+    /** Returns the unvalidated {@linkplain PageRecord index entry} of the n-th stored page, where n is {@code rank}. */
     public int entry(final int rank) {
         return header.hasRecords() ? reader.getInt(checksumsOffset + rank * Long.BYTES + Integer.BYTES) :
             PageRecord.entry(PageRecord.RAW, header.pageSize());
     }
 
-    /** The sum of the lengths of the records with ranks from {@code from} to below {@code to}. */
+    /** Returns the total length of the records with ranks in the range [from, to). */
     public long lengthBytes(final int from, final int to) {
         if (!header.hasRecords()) {
             return (long)(to - from) * header.pageSize();
@@ -139,7 +137,7 @@ public final class PageIndex implements AutoCloseable {
         return sum;
     }
 
-    /** The {@link PageRecord place} of a stored page, given the length of the records before it. */
+    /** Returns the {@linkplain PageRecord packed location} of a stored page, given the total length of the records before it. */
     public long place(final int page, final int rank, final long bytesBefore) {
         return PageRecord.place(header.isDense() ? PageFile.HEADER_LENGTH + bytesBefore : PageFile.position(page, header.pageSize()), entry(rank));
     }
@@ -148,7 +146,7 @@ public final class PageIndex implements AutoCloseable {
         return header.hasRecords() ? Long.BYTES : Integer.BYTES;
     }
 
-    /** Adds an owner. Each closes it once, and the last frees the memory. */
+    /** Increments the reference count. Each owner must close the index once, and the last close frees the memory. */
     public PageIndex share() {
         owners.getAndIncrement();
         return this;

@@ -1,13 +1,8 @@
 package io.cairn.snapshot.format;
 
-/** Where the pages of a new snapshot come from: an arena, or the files of a chain. Asked in ascending order of id. */
+/** Supplies the pages of a new snapshot, from an arena or from the files of a chain. Pages are requested in ascending id order. */
 @FunctionalInterface
 public interface PageProvider {
-    /**
-     * Writes the record of a page.
-     *
-     * @param target has room for a page.
-     * @return the {@link PageRecord entry} of the record.
-     */
+    /** Writes a page's record to {@code target}, which has room for a whole page. Returns the record's {@linkplain PageRecord index entry}. */
     int copy(int pageId, long target);
 }

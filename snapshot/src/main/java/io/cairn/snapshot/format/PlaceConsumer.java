@@ -1,11 +1,11 @@
 package io.cairn.snapshot.format;
 
-/** Told where a page is stored. */
+/** Receives the file locations of stored pages. */
 @FunctionalInterface
 public interface PlaceConsumer {
     /**
-     * @param place    see {@link PageRecord}.
-     * @param checksum CRC32C of the record.
+     * @param place the record's position, encoding and length, packed as described in {@link PageRecord}.
+     * @param checksum the CRC32C of the record.
      */
     void onPage(int pageId, long place, int checksum);
 }

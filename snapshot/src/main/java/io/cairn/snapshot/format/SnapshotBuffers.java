@@ -6,10 +6,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteBuffer;
 
 /**
- * The memory that writing needs, allocated once per store: a slice of pages or of a file, and the blocks of two indexes. Wraps byte buffers, so
- * that the port writes them without another copy.
- *
- * <p>Owner: the Snapshotter.
+ * The reusable memory for writing snapshots: one slice of data, and the blocks of the two index files. The buffers wrap byte buffers, so writing them
+ * needs no extra copy. Used only by the Snapshotter.
  */
 public final class SnapshotBuffers implements AutoCloseable {
     private static final int INDEX_LENGTH = 64 << 10;
@@ -21,7 +19,7 @@ public final class SnapshotBuffers implements AutoCloseable {
     private final PageBitmap stored = new PageBitmap();
     private final ByteBuffer[] memory;
 
-    /** One slice takes {@code sliceBytes}, rounded up to whole blocks of a machine's file. */
+    /** @param sliceBytes the size of the data buffer, which is rounded up to a multiple of the 64 KiB checksum block of state machine files. */
     public SnapshotBuffers(final int sliceBytes) {
         final int sliceLength = (sliceBytes + MachineFiles.BLOCK_LENGTH - 1) / MachineFiles.BLOCK_LENGTH * MachineFiles.BLOCK_LENGTH;
         memory = new ByteBuffer[] {
@@ -33,32 +31,31 @@ public final class SnapshotBuffers implements AutoCloseable {
         fileIndex = new UnsafeBuffer(memory[2]);
     }
 
-    /** A slice of pages or of a machine's file. */
+    /** Returns the buffer for a slice of pages, or of a state machine's file. */
     UnsafeBuffer slice() {
         return slice;
     }
 
-    /** Blocks of the index of pages. */
+    /** Returns the buffer for blocks of {@code pages.idx}. */
     UnsafeBuffer pageIndex() {
         return pageIndex;
     }
 
-    /** Blocks of the index of a machine's files. */
+    /** Returns the buffer for blocks of {@code machine.idx}. */
     UnsafeBuffer fileIndex() {
         return fileIndex;
     }
 
-    /** Folds the checksums of what is written. */
     Checksums checksums() {
         return checksums;
     }
 
-    /** Pages that are reachable from the root. */
+    /** Returns the set of pages reachable from the snapshot's root. */
     public PageBitmap live() {
         return live;
     }
 
-    /** Those of them that an increment stores. */
+    /** Returns the subset of the live pages that the snapshot stores in its own file. */
     public PageBitmap stored() {
         return stored;
     }

@@ -1,11 +1,11 @@
 package io.cairn.snapshot.format;
 
 /**
- * A file as it must be.
+ * The expected name, length and checksum of a snapshot file.
  *
- * @param name        path below the snapshot's directory, with {@code /} between its parts.
- * @param lengthBytes exact length.
- * @param checksum    folded over the CRC32Cs of the file's blocks, see {@link Checksums#fold}.
+ * @param name the path relative to the snapshot's directory, with {@code /} as separator.
+ * @param lengthBytes the exact file length.
+ * @param checksum the CRC32Cs of the file's blocks, combined by {@link Checksums#fold}.
  */
 public record StoredFile(String name, long lengthBytes, int checksum) {
 }

@@ -3,7 +3,8 @@ package io.cairn.snapshot.format;
 import org.agrona.UnsafeApi;
 
 /**
- * The encoding {@link PageRecord#PACKED}: a sequence of {@code zeros u16 | length u16 | bytes}. The rest of the page is zero. Stateless.
+ * Implements the {@link PageRecord#PACKED} encoding, which omits runs of zeros. A record is a sequence of {@code zeros u16 | length u16 | bytes}, and
+ * the rest of the page after the last run is zero.
  */
 final class ZeroRuns {
     private static final int HEAD_LENGTH = 4;
@@ -11,7 +12,9 @@ final class ZeroRuns {
     private ZeroRuns() {
     }
 
-    /** @return the length at the target, which has room for a page; the page size if packing saves nothing. */
+    /**
+     * Packs a page into {@code target}, which must have room for a whole page. Returns the packed length, or the page size if packing saves nothing.
+     */
     static int pack(final long page, final int pageSize, final long target) {
         int length = 0;
         int end = 0;
@@ -39,7 +42,7 @@ final class ZeroRuns {
         return at;
     }
 
-    /** @return false if the record is malformed. Nothing outside the record is read, and nothing outside the page is written. */
+    /** Unpacks a record, and returns false if it is malformed. Even then, it never reads outside the record or writes outside the page. */
     static boolean unpack(final long record, final int length, final long page, final int pageSize) {
         int read = 0;
         int written = 0;

@@ -1,5 +1,5 @@
 /**
- * Internal: how the files of a snapshot are written, read and checked, byte by byte. Pages and their index, a machine's own files and theirs, and the
- * checked blocks that both indexes consist of. Knows one snapshot, and nothing of what it is built on.
+ * The byte format of a single snapshot: the page file, the state machine's own files, and the checksummed index of each. This package knows nothing
+ * about chains of snapshots. Internal.
  */
 package io.cairn.snapshot.format;

@@ -3,62 +3,63 @@ package io.cairn.snapshot.plan;
 import java.util.Arrays;
 
 /**
- * Decides which live pages of its chain a snapshot copies, so that old files can be removed. Pure.
+ * Decides how many live pages a snapshot copies from its chain, so that old files can be deleted. This is the garbage collection policy of the
+ * snapshot files. It does no I/O.
  *
- * <p><i>Waste</i> is the dead bytes of the chain plus half the log that the fallback keeps: the fallback is as large as the chain, so a dead byte is
- * stored twice and a byte of log once. The <i>allowance</i> is four fifths of the live bytes, plus a fifth of what compression saves.
- * While the waste is below it, nothing is copied. Above it, the bytes copied per byte written grow with the waste, and the chain settles at about
+ * <p>The <i>waste</i> is the chain's dead bytes plus half of the log retained for the fallback. The log counts half because a dead byte is stored
+ * twice, in the chain and in the fallback. The <i>allowance</i> is four fifths of the live bytes, plus a fifth of what compression saves. Nothing is
+ * copied while the waste is below the allowance. Above it, the bytes copied per byte written grow with the waste, and the chain settles at about
  * twice its live bytes.
  */
 public final class CleaningPace {
     /**
-     * The bytes copied per byte written equal the excess over the allowance, as a share of the live bytes. A steeper rule oscillates under uniform
-     * writes, whose excess stays below the knee. Cold data needs more copies, and gets them beyond it.
+     * Up to this point, the bytes copied per byte written equal the excess waste as a fraction of the live bytes. A steeper slope would oscillate
+     * under uniform writes, which stay below this point. Cold data needs more copying, so the slope rises beyond it.
      */
     private static final double KNEE = 0.3;
     private static final double GAIN_BEYOND_KNEE = 3;
-    /** A file of which this share is due is cleaned entirely, because a partly cleaned one takes room and frees none. */
+    /** If at least this fraction of a file is due for cleaning, all of it is cleaned, because a partly cleaned file frees no space. */
     private static final double ROUND_UP_SHARE = 0.2;
     private static final double COPIED_PER_WRITTEN_MAX = 4;
-    /** Cleaning that frees this many times what it copies does not wait for writes. */
+    /** Cleaning that frees at least this many times what it copies starts at once, regardless of the write volume. */
     private static final int CHEAP_FILE_FACTOR = 8;
     private static final int CHEAP_CHAIN_FACTOR = 3;
-    /** A step is at least this part of the state. */
+    /** A cleaning step may cover at least 1 / STEPS_PER_CYCLE of the state. */
     private static final int STEPS_PER_CYCLE = 16;
-    /** A reader follows no chain of more than 1,000 elements. */
+    /** Keeps chains below the 1,000 snapshots that a reader will follow. */
     private static final int LENGTH_MAX = 990;
 
-    /** The stored bytes of each element of the chain, the oldest first. */
+    /** The stored bytes of each snapshot in the chain, oldest first. */
     public long[] storedBytes;
-    /** The bytes of each element that the new snapshot still needs. */
+    /** The bytes that the new snapshot still needs from each snapshot in the chain, oldest first. */
     public long[] liveBytes;
-    /** Estimated size of the changed pages. */
+    /** The estimated stored size of the changed pages. */
     public long changedBytes;
-    /** The size of the state in memory. */
+    /** The uncompressed size of the state. */
     public long pageBytes;
-    /** Log and machine files since the base, weighted like the waste. */
+    /** The other bytes written since the base snapshot: half of the log, as in the waste, plus the state machine's files. */
     public long otherBytes;
-    /** The log that only the fallback needs. */
+    /** The bytes of log that are retained only for the fallback. */
     public long logBytes;
-    /** The room for copies. */
+    /** The maximum number of bytes that the snapshot may copy. */
     public long copyBytesMax;
-    /** The most that one snapshot copies beyond the pace of the writes, unless the state is large; 0 for nothing. */
+    /** The most that one snapshot copies independently of the write volume, or 0 for nothing. The limit is raised for a large state. */
     public long stepBytes;
-    /** How many of the oldest elements a compaction wants gone. */
+    /** How many of the oldest snapshots a running compaction needs to have cleaned. */
     public int compactedCount;
-    /** The most elements before the new one. */
+    /** The maximum number of older snapshots that the new one may depend on. */
     public int lengthMax;
 
     /**
-     * What to copy.
+     * The pages that a snapshot should copy.
      *
-     * @param oldestBytes live bytes to take from the oldest elements, in order. The last of them may be cleaned in part.
-     * @param newestCount how many of the newest elements to take entirely.
+     * @param oldestBytes how many live bytes to copy, starting with the oldest snapshot. The last one reached may be cleaned only partly.
+     * @param newestCount how many of the newest snapshots to copy completely.
      */
     public record Choice(long oldestBytes, int newestCount) {
     }
 
-    /** The free bytes that cleaning this chain from end to end needs, if each file is removed once it is clean. */
+    /** Returns the peak free space needed to clean a whole chain, if each file is deleted as soon as it has been cleaned. */
     public static long roomBytes(final long[] storedBytes, final long[] liveBytes) {
         long needed = 0;
         long freed = 0;
@@ -69,7 +70,7 @@ public final class CleaningPace {
         return needed;
     }
 
-    /** Whether the waste has reached the live bytes, which is when a format without cleaning writes a full snapshot. */
+    /** Returns true if the waste has reached the size of the live data. Formats that cannot clean old files then write a full snapshot. */
     public boolean isWasteful(final long wasteBytesMin) {
         return wasteBytes() + logBytes / 2 >= Math.max(stateBytes(), wasteBytesMin);
     }
@@ -88,7 +89,7 @@ public final class CleaningPace {
         return boundLength(Math.min(copyBytesMax, Math.max(paced, Math.min(due, step))), step);
     }
 
-    /** Ends at a file's end, unless that file is larger than what this snapshot writes anyway. */
+    /** Rounds the bytes to copy to a file boundary, unless the file at that point is larger than the new data of this snapshot. */
     private long roundToFiles(final long bytes) {
         long whole = 0;
         for (final long live : liveBytes) {
@@ -101,8 +102,8 @@ public final class CleaningPace {
     }
 
     /**
-     * Many small snapshots would make the chain too long before it has enough waste. The last quarter of its length is used like a binary counter:
-     * a snapshot takes in the newest elements that are about its own size, so a page is copied once for each doubling.
+     * Limits the chain's length, which many small snapshots could exceed before there is enough waste to clean. In the last quarter of the allowed
+     * length, a snapshot absorbs the newest ones of about its own size, as in size-tiered compaction. A page is then copied once per doubling.
      */
     private Choice boundLength(final long wantedBytes, final long step) {
         int first = 0;

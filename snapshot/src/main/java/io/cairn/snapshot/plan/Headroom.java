@@ -1,8 +1,9 @@
 package io.cairn.snapshot.plan;
 
 /**
- * The arithmetic of a volume. <i>Headroom</i> is the free space less what the next snapshot and the cleaning after it need, and less a margin for
- * deletes and for commands that are already admitted. So while it is not far below zero, dead bytes can always be reclaimed. Pure.
+ * Pure functions that calculate the disk space budget of a volume. The <i>headroom</i> is the free space, minus what the next snapshot and its
+ * cleaning need, minus a margin for deletes and already admitted commands. As long as the headroom is not far below zero, dead bytes can still be
+ * reclaimed.
  */
 final class Headroom {
     private static final int MARGINS_PER_VOLUME = 32;
@@ -20,12 +21,15 @@ final class Headroom {
         return Math.max(minimum, Math.min(MARGIN_UNITS_MAX * limits.unitBytes(), capacityBytes / MARGINS_PER_VOLUME));
     }
 
-    /** Below this headroom the volume is short of space. */
+    /** Returns the headroom below which the volume counts as short of space. */
     static long lowWaterBytes(final long marginBytes) {
         return MARGINS_PER_LOW_WATER * marginBytes;
     }
 
-    /** Each new file must be cleaned some day, which takes its size again. A fallback that must stay frees nothing before a cycle has ended. */
+    /**
+     * Returns the space to reserve for cleaning. Every new file must eventually be cleaned, which takes its size again. If the fallback is mandatory,
+     * nothing is freed until a whole cleaning cycle ends.
+     */
     static long cleaningBytes(final PlanLimits limits, final Measurements now) {
         if (mustKeepFallback(limits)) {
             return now.cycleRoomBytes + Math.max(now.writingBytes - now.copyingBytes, now.nextDirtyBytes);
@@ -34,8 +38,8 @@ final class Headroom {
     }
 
     /**
-     * What a snapshot may copy, so that its own file does not need more room to be cleaned than there is. As the headroom shrinks, so do the files,
-     * and with them the reserve.
+     * Returns how much a snapshot may copy while leaving enough space to clean its own file later. Less headroom thus leads to smaller files, which
+     * in turn need a smaller reserve.
      */
     static long cleaningBytesMax(final PlanLimits limits, final Measurements now, final long headroomBytes) {
         final long leastBytes = stepBytesMin(limits, now);
@@ -47,12 +51,15 @@ final class Headroom {
         return canCompact(limits, now) ? Math.min(fittingBytes, Math.max(leastBytes / 2, fileBytes - now.nextDirtyBytes)) : 0;
     }
 
-    /** Smaller files would make the chain too long. */
+    /** Returns the minimum size of a cleaning step. Smaller files would make the chain too long. */
     private static long stepBytesMin(final PlanLimits limits, final Measurements now) {
         return Math.min(now.liveStoredBytes, Math.max(marginBytes(limits, now.freeBytes + now.usedBytes), now.liveStoredBytes / FILES_PER_CHAIN));
     }
 
-    /** The headroom once every dead byte and the log are reclaimed, less the slack without which cleaning would copy too much for what it frees. */
+    /**
+     * Returns the headroom that would remain after reclaiming all dead bytes and the log. It subtracts some slack, because cleaning a completely full
+     * volume would copy far more than it frees.
+     */
     static long capacityLeftBytes(final PlanLimits limits, final Measurements now, final long marginBytes) {
         final long reclaimableBytes =
             now.wasteBytes + now.cleanedBytes + (now.isLogApart ? 0 : now.logUsedBytes) + Math.min(now.shrunkBytes, now.liveStoredBytes);
@@ -64,26 +71,29 @@ final class Headroom {
         return limits.hasFallback() && !limits.mayDropFallback();
     }
 
-    /** A fallback that must stay keeps the old files, and only a compaction is sure to go on until they are freed. */
+    /**
+     * Returns true if copying pages would free no space. A mandatory fallback keeps the old files alive, and only a compaction is certain to continue
+     * until they are deleted.
+     */
     static boolean copiesFreeNothing(final PlanLimits limits, final Measurements now) {
         return mustKeepFallback(limits) && !now.isCompacting;
     }
 
-    /** What must stay free on the volume of the snapshots. */
+    /** Returns the space that must stay free on the snapshot volume for the next snapshot and its cleaning. */
     static long neededBytes(final PlanLimits limits, final Measurements now) {
         final long creditBytes = copiesFreeNothing(limits, now) ? 0 : now.copyingBytes;
         return snapshotBytes(now) + now.overheadBytes + Math.max(0, cleaningBytes(limits, now) - creditBytes);
     }
 
-    /** What must be free to finish the snapshot in progress and to write the next one. */
+    /** Returns the space needed to finish the snapshot in progress and to write the next one. */
     static long snapshotBytes(final Measurements now) {
         return now.unwrittenBytes + now.nextDirtyBytes + now.machineBytes + now.overheadBytes;
     }
 
     /**
-     * What the log must leave free. It would never get that room back, so it waits also while a failed snapshot backs off. It takes the room for
-     * cleaning only if it is full and nothing else will help it, and the rest only if no snapshot fits: deletes may then make one fit.
-     * A follower cannot refuse growth, so it falls behind instead.
+     * Returns the space that the log must leave free. Space taken by the log cannot be recovered without a snapshot, so the reserve also applies
+     * while a failed snapshot backs off. The log may use the cleaning reserve only if it is full and nothing is being reclaimed. It may use the rest
+     * only if no snapshot fits, so that deletes can shrink the state. A follower cannot reject writes, so it falls behind instead.
      */
     static long reservedBytes(final PlanLimits limits, final Measurements now, final boolean isReclaiming) {
         if (now.isLogApart || !now.isFollowing && now.isFailing && now.freeBytes < snapshotBytes(now)) {
@@ -93,7 +103,7 @@ final class Headroom {
         return isStuck ? snapshotBytes(now) : neededBytes(limits, now) + now.unappliedBytes;
     }
 
-    /** Whether each volume has so much room that a fallback would not have to be given up again soon. */
+    /** Returns true if every volume has enough space that a new fallback would not soon have to be dropped again. */
     static boolean fitsFallback(final PlanLimits limits, final Measurements now) {
         final long lowWater = lowWaterBytes(marginBytes(limits, now.freeBytes + now.usedBytes));
         final long logCapacity = now.logFreeBytes + now.logUsedBytes;
@@ -102,9 +112,10 @@ final class Headroom {
             (!now.isLogApart || now.logFreeBytes > Math.min(logWanted, logCapacity / 4 * 3));
     }
 
-    /** Whether a compaction can finish. */
+    /** Returns true if there is enough free space for a compaction to finish. */
     static boolean canCompact(final PlanLimits limits, final Measurements now) {
-        // Cycles that were begun, perhaps before a restart, go on step by step as long as that leaves the margin to deletes.
+        // A cleaning cycle that has started, possibly before a restart, continues step by step as long as each step leaves the margin free for
+        // deletes.
         final long stepBytes = Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now)) + marginBytes(limits, now.freeBytes + now.usedBytes);
         final long cycleBytes = now.isFull || now.isCompacting ? Math.min(now.cycleRoomBytes, stepBytes) : now.cycleRoomBytes;
         return copyRoomBytes(now) > (mustKeepFallback(limits) ? Math.min(cycleBytes, now.cycleRoomBytesMin) : now.cleaningRoomBytes);

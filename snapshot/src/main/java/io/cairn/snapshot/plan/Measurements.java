@@ -1,93 +1,96 @@
 package io.cairn.snapshot.plan;
 
-/** What the {@link Planner} is told. Mutable, so that planning allocates nothing. Owner: the Snapshotter. */
+/** The input of the {@link Planner}. It is mutable so that planning allocates nothing. Owned by the Snapshotter. */
 public final class Measurements {
-    /** What was applied since the newest snapshot was frozen. */
+    /** The entries and bytes of log applied since the newest snapshot was captured. */
     public long entries;
     public long logBytes;
-    /** Since it was published. */
+    /** The time since the newest snapshot was published. */
     public long ageNs;
-    /** The estimated replay of it after a crash. */
+    /** The estimated time to replay the log after a crash. */
     public long replayNs;
-    /** Pages that no snapshot holds, at their size in memory. */
+    /** The uncompressed size of the pages that are in no snapshot yet. */
     public long dirtyBytes;
-    /** By how much the state is smaller than in the newest snapshot. */
+    /** How much the state has shrunk since the newest snapshot. */
     public long shrunkBytes;
 
-    /** The newest snapshot: its pages in memory and as stored, and its whole chain. */
+    /** The sizes of the newest snapshot: its live pages uncompressed, its live pages as stored, and its whole chain. */
     public long liveBytes;
     public long liveStoredBytes;
     public long chainBytes;
-    /** What a compaction would free in the newest chain, and in all. */
+    /** The bytes that a compaction would free in the newest chain, and in total including the fallback and the log. */
     public long deadBytes;
     public long wasteBytes;
-    /** Without a fallback: files outside the newest chain, which are about to be removed. */
+    /** If no fallback is kept, the size of the snapshots outside the newest chain, which are about to be deleted. */
     public long cleanedBytes;
-    /** How long the last snapshot took. */
+    /** How long the last snapshot took to write. */
     public long durationNs;
 
     public boolean isDemanded;
-    /** Whether the last snapshot has failed, and whether its backoff still runs. */
+    /** Whether the last snapshot failed, and whether the backoff after that failure is still running. */
     public boolean isFailing;
     public boolean isBackingOff;
-    /** Whether changed pages fill their share of the cache. */
+    /** True if dirty pages have filled their share of the page cache. */
     public boolean isCacheDirty;
     public boolean isIdle;
-    /** Whether the log of an earlier run is being replayed. */
+    /** True while the node is replaying its log after a restart. */
     public boolean isStarting;
     public boolean isLeading;
-    /** Whether another member is known to lead. */
+    /** True if another member is known to be the leader. */
     public boolean isFollowing;
     public boolean isClosing;
-    /** Whether a compaction is under way, and whether another would be in vain or in the way now. */
+    /** Whether a compaction is running, and whether starting one now would be pointless or conflict with a requested one. */
     public boolean isCompacting;
     public boolean isCompactionBarred;
 
-    /** Whether a snapshot is in progress. The values up to {@link #hasTooManyCopies} describe that one. */
+    /** True if a snapshot is in progress. The fields from here to {@link #hasTooManyCopies} describe that snapshot. */
     public boolean isWriting;
-    /** From 0 to 1. */
+    /** The fraction of the snapshot that has been written, from 0 to 1. */
     public double progress;
     public long writingNs;
-    /** What was applied since it was frozen. */
+    /** The bytes of log applied since the snapshot in progress was captured, and their estimated replay time. */
     public long nextLogBytes;
     public long nextReplayNs;
-    /** Whether copy-on-write has taken too much memory. */
+    /** True if the old page versions that copy-on-write keeps for the snapshot use too much memory. */
     public boolean hasTooManyCopies;
 
-    /** Usable bytes on the volume of the snapshots, and what the node has there. */
+    /** The free space on the snapshot volume, and the space that this node uses there. */
     public long freeBytes = Long.MAX_VALUE / 4;
     public long usedBytes;
-    /** The same for the log, if it has a volume of its own. */
+    /** Whether the log is on a separate volume and, if so, that volume's free and used space. */
     public boolean isLogApart;
     public long logFreeBytes;
     public long logUsedBytes;
-    /** Whether the log cannot get another segment. */
+    /** True if there is no space for another log segment. */
     public boolean isLogFull;
-    /** The most that the next snapshot, after any in progress, needs for changed pages. */
+    /** An upper bound on the space for changed pages in the next snapshot, not counting one in progress. */
     public long nextDirtyBytes;
-    /** Log that is not applied yet, and will change about as many bytes of pages. */
+    /** The bytes of log not yet applied. They are assumed to dirty about the same number of bytes in pages. */
     public long unappliedBytes;
-    /** What any snapshot needs to be free besides its contents. */
+    /** The free space that any snapshot needs beyond its contents. */
     public long overheadBytes;
-    /** Of the snapshot or compaction step in progress: what is not written yet, what it copies from old files, and its whole size. */
+    /** For the running snapshot or compaction step: the bytes still to write, the bytes copied from old files, and the total size. */
     public long unwrittenBytes;
     public long copyingBytes;
     public long writingBytes;
-    /** The room that cleaning the whole chain needs. */
+    /** The free space needed to clean the whole chain without keeping a fallback. */
     public long cleaningRoomBytes;
-    /** The same while a fallback is kept: the rest of two cycles, less the old fallback that the first one frees. */
+    /**
+     * The free space needed to compact while keeping a fallback: the remainder of both cleaning cycles, minus the old fallback that the first one
+     * frees.
+     */
     public long cycleRoomBytes;
-    /** The room that a compaction beside the fallback needs until it has freed more than it took. */
+    /** The peak free space that a compaction with a fallback needs, up to the point where it has freed more than it wrote. */
     public long cycleRoomBytesMin = Long.MAX_VALUE / 4;
-    /** The files of a state machine, which each snapshot writes again. */
+    /** The size of the state machine's own files, which every snapshot writes again. */
     public long machineBytes;
-    /** Whether the log has been compacted and no fallback is left that it continues. */
+    /** True if the log has been compacted and no fallback snapshot remains from which it can be replayed. */
     public boolean lacksFallback;
-    /** Whether files that were given up a moment ago may still take room. */
+    /** True if recently deleted files may still be occupying disk space. */
     public boolean isFreeing;
-    /** Whether the fallback cannot be given up at this moment, as when the newest snapshot cannot be verified. */
+    /** True if the fallback must not be dropped right now, for example because the newest snapshot cannot be verified. */
     public boolean isFallbackNeeded;
-    /** What the last plan said. */
+    /** The outcome of earlier plans: whether the fallback is currently dropped, and whether the volume counts as full. */
     public boolean isFallbackDropped;
     public boolean isFull;
 }

@@ -1,45 +1,48 @@
 package io.cairn.snapshot.plan;
 
-/** What the {@link Planner} has decided. Mutable, so that planning allocates nothing. Owner: the Snapshotter. */
+/** The output of the {@link Planner}. It is mutable so that planning allocates nothing. Owned by the Snapshotter. */
 public final class Plan {
-    /** What to begin, or to go on with. */
+    /** The work that the Snapshotter should start or continue. */
     public enum Action {
         NONE,
         SNAPSHOT,
-        /** Clean the whole chain and its fallback, without waiting for writes. */
+        /** Rewrite the whole chain and its fallback to remove dead pages, regardless of the write volume. */
         COMPACT,
-        /** Verify the newest snapshot, then keep nothing older. */
+        /** Verify the newest snapshot, then delete all older ones to free space. */
         DROP_FALLBACK,
-        /** Keep a fallback again. */
+        /** Resume keeping a fallback snapshot, because there is enough space again. */
         KEEP_FALLBACK
     }
 
     public Action action = Action.NONE;
     public Reason reason = Reason.NONE;
-    /** Whether what is in progress ignores {@code snapshot.rate}. */
+    /** True if the running snapshot or compaction should ignore {@code snapshot.rate}. */
     public boolean isUnthrottled;
-    /** Whether a compaction that the planner has begun is still wanted. */
+    /** True if a compaction that the planner started should continue. */
     public boolean continuesCompaction;
-    /** The most that one snapshot may copy from older files. */
+    /** The maximum number of bytes that one snapshot may copy from older files. */
     public long cleaningBytesMax;
 
-    /** Writers are slowed after so many more bytes of log, such that the bytes up to the second value last for the horizon. */
+    /**
+     * Write throttling starts after {@code slowAfterBytes} more bytes of log. The bytes remaining up to {@code slowUntilBytes} are then spread over
+     * {@code horizonNs}.
+     */
     public long slowAfterBytes;
     public long slowUntilBytes;
-    /** So many bytes are allowed for each horizon whatever happens, so that writers never stop entirely. */
+    /** The minimum bytes of log allowed per {@code horizonNs}, so that writers never stall completely. */
     public long slowRoomBytesMin;
     public long horizonNs;
-    /** {@link Reason#NONE} if writers are not limited. */
+    /** The reason for throttling writes, or {@link Reason#NONE} if there is no limit. */
     public Reason slowReason = Reason.NONE;
 
-    /** Whether to give back the trailing log and spare segments. */
+    /** True if the trailing log and spare segments should be deleted to free space. */
     public boolean isShortOfSpace;
-    /** Whether commands that may add to the state are refused. */
+    /** True if commands that could grow the state must be rejected. */
     public boolean isFull;
-    /** What the log must leave free on its volume. */
+    /** The space that the log must leave free on its volume. */
     public long reservedBytes;
-    /** What a temporary file may take on the volume of the snapshots. */
+    /** The space that a temporary file may use on the snapshot volume. */
     public long temporaryBytesMax;
-    /** The bytes that can be written before the volume is full, after everything that is reserved. */
+    /** The bytes that can still be written before the volume counts as full, after all reserves. */
     public long headroomBytes;
 }

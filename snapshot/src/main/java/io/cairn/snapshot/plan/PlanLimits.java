@@ -1,17 +1,17 @@
 package io.cairn.snapshot.plan;
 
 /**
- * The settings that the {@link Planner} obeys. A trigger of 0 is off.
+ * The settings of the {@link Planner}. A value of 0 disables a trigger.
  *
- * @param entries         since the newest snapshot.
- * @param logBytes        since the newest snapshot.
- * @param ratioPercent    that log in relation to the size of the chain.
- * @param ratioFloorBytes the ratio does not fire below this much log.
- * @param intervalNs      age of the newest snapshot.
- * @param replayNs        bound on the replay after a crash.
- * @param unitBytes       less log or fewer changed pages than this are not worth a snapshot; the other small sizes are multiples of it.
- * @param mayDropFallback whether the fallback may be given up on a short volume.
- * @param hasFallback     whether more than the newest snapshot is kept while there is room.
+ * @param entries triggers a snapshot after this many entries.
+ * @param logBytes triggers a snapshot after this many bytes of log.
+ * @param ratioPercent triggers a snapshot when the new log reaches this percentage of the chain's size.
+ * @param ratioFloorBytes the minimum bytes of log for the ratio trigger.
+ * @param intervalNs triggers a snapshot when the newest one reaches this age.
+ * @param replayNs the limit on the estimated replay time after a crash.
+ * @param unitBytes the least amount of log or dirty pages that is worth a snapshot. Other small thresholds are multiples of it.
+ * @param mayDropFallback true if the fallback may be dropped when the volume is short of space.
+ * @param hasFallback true if a fallback snapshot is kept while there is space.
  */
 public record PlanLimits(
     long entries, long logBytes, int ratioPercent, long ratioFloorBytes, long intervalNs, long replayNs, long unitBytes, boolean mayDropFallback,

@@ -1,45 +1,54 @@
 package io.cairn.snapshot.plan;
 
 /**
- * Decides what the Snapshotter does next, how fast, and why, and how far writers must be held back meanwhile. One pure function from measurements
- * to a plan; it allocates nothing.
+ * Decides what the Snapshotter does next, why and how fast, and how much writers must be throttled. It is a pure function from measurements to a
+ * plan, and allocates nothing.
  *
- * <p>As a volume fills, the steps are: early snapshots; giving up the fallback; continuous cleaning; slowing writers; and, once too little is
- * left to reclaim, refusing commands that may add to the state.
+ * <p>As a volume fills, the planner escalates in this order: take snapshots early, drop the fallback, clean continuously, throttle writers, and
+ * finally reject commands that could grow the state.
  */
 public final class Planner {
     private static final long HORIZON_MIN_NS = 20_000_000L;
-    /** Beyond a limit, writers get the range in which they were slowed once more in this time, or in sixteen horizons if that is longer. */
+    /**
+     * These set the minimum write rate. Past a limit, writers may still log the size of the throttling range once in this time, or in sixteen
+     * horizons if that is longer.
+     */
     private static final long REPLAY_FLOOR_NS = 4_000_000_000L;
     private static final long SPACE_FLOOR_NS = 600_000_000_000L;
-    /** A snapshot begins at this share of the replay bound. An earlier one would spare writers some waiting, and write much more. */
+    /** A snapshot starts at this fraction of the replay limit. Starting earlier would throttle writers less, but write much more. */
     private static final double REPLAY_DUE = 0.65;
-    /** Writers are slowed between these shares of the replay bound. The rest is for the least pace that they always get. */
+    /** Writers are throttled between these fractions of the replay limit. The remainder allows for the minimum write rate. */
     private static final double REPLAY_SLOW = 0.85;
     private static final double REPLAY_STOP = 0.95;
-    /** A snapshot exceeds its rate if the next one's trigger is used up by more than the head start plus this share of its progress. */
+    /** A snapshot ignores its rate limit if the used fraction of the next snapshot's trigger exceeds HEAD_START + COMPLETION_TARGET * progress. */
     private static final double COMPLETION_TARGET = 0.7;
     private static final double HEAD_START = 0.1;
-    /** On a short volume a byte of log is assumed to take at least so many bytes of headroom: itself, its page, and the cleaning of that. */
+    /**
+     * When space is short, a byte of log is assumed to use at least this much headroom: one byte each for the log, the dirtied page, and cleaning
+     * that page.
+     */
     private static final double HEADROOM_PER_LOG_BYTE_MIN = 3;
-    /** Cleaning on a full volume copies at most so many bytes for each that it frees, unless the node is idle or deletes use up the margin. */
+    /** Cleaning a full volume copies at most this many bytes per byte freed, unless the node is idle or deletes are using up the margin. */
     private static final int COPIED_PER_FREED_MAX = 16;
     private static final int IDLE_WASTE_UNITS = 4;
 
     private Planner() {
     }
 
-    /** Whether an idle store should compact: that must free as much as the state takes. */
+    /** Returns true if an idle store should compact, which requires that it frees at least the size of the state. */
     public static boolean isWorthCompacting(final long wasteBytes, final long liveStoredBytes, final long wasteBytesMin) {
         return wasteBytes >= Math.max(liveStoredBytes, wasteBytesMin);
     }
 
-    /** Little log can change many pages of a large state, and a replay would have to read each from the disk. */
+    /**
+     * Returns true if enough log or enough dirty pages have accumulated. Both count, because a short log can dirty many pages of a large state, and a
+     * replay would read each from disk.
+     */
     public static boolean isWorthASnapshot(final long unitBytes, final long logBytes, final long dirtyBytes) {
         return logBytes >= unitBytes || dirtyBytes >= unitBytes;
     }
 
-    /** Overwrites every field of the plan. */
+    /** Computes the plan for the given measurements, overwriting every field of {@code plan}. */
     public static void plan(final PlanLimits limits, final Measurements now, final Plan plan) {
         final long neededBytes = Headroom.neededBytes(limits, now);
         long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
@@ -62,7 +71,7 @@ public final class Planner {
         final boolean isReclaiming = !now.isFailing && (now.isWriting || now.isFreeing || plan.action != Plan.Action.NONE);
         final boolean isExhausted = headroom <= 0 && !isReclaiming || headroom < -margin && !now.isFreeing;
         plan.isFull = isAtCapacity || (now.isFull ? headroom < margin / 4 : isExhausted);
-        // Half a cycle beside a fallback has taken room and freed none.
+        // With a mandatory fallback, a half-finished cleaning cycle has used space and freed none, so it must continue.
         final boolean isCycleNeeded = Headroom.mustKeepFallback(limits) && headroom < 2 * now.liveStoredBytes + Headroom.lowWaterBytes(margin);
         plan.continuesCompaction = now.isIdle || plan.isShortOfSpace || isCycleNeeded;
         plan.reservedBytes = Headroom.reservedBytes(limits, now, isReclaiming);
@@ -79,14 +88,14 @@ public final class Planner {
             return;
         }
         if (limits.mayDropFallback() && !now.isFallbackDropped && !now.isFallbackNeeded && plan.headroomBytes < lowWater / 2) {
-            // What the last snapshot has released may be enough.
+            // Wait while files are still being deleted, because that may free enough space.
             plan.action = now.isFreeing ? Plan.Action.NONE : Plan.Action.DROP_FALLBACK;
             plan.reason = Reason.SPACE;
             return;
         }
         final Reason snapshot = snapshotReason(limits, now, margin, plan);
         final Reason compaction = compactionReason(limits, now, margin, plan);
-        // Snapshots take the steps of a compaction once it has begun, so that comes first.
+        // Start a compaction for space before any snapshot, because snapshots advance a compaction once it is running.
         if (compaction != Reason.NONE && (snapshot == Reason.NONE || compaction == Reason.SPACE && !now.isCompacting)) {
             plan.action = Plan.Action.COMPACT;
             plan.reason = compaction;
@@ -105,7 +114,7 @@ public final class Planner {
         if (now.isDemanded) {
             return Reason.ON_DEMAND;
         }
-        // Each snapshot takes room of its own. Without headroom, one of a few entries is not worth that while more are about to be applied.
+        // Every snapshot has a fixed overhead. Without headroom, skip a tiny snapshot if more entries are about to be applied.
         final long contentBytes = now.nextDirtyBytes + now.logBytes + now.shrunkBytes;
         final boolean isTooSmall = plan.headroomBytes < 0 && now.unappliedBytes > 0 && contentBytes < margin / 8;
         if (now.isBackingOff || isTooSmall && !now.isCacheDirty && !now.isFailing) {
@@ -115,7 +124,7 @@ public final class Planner {
         if (configured != Reason.NONE) {
             return configured;
         }
-        // Beside a fallback that must stay, only a compaction frees log, and other snapshots would use up its room.
+        // With a mandatory fallback, only a compaction frees log space, and ordinary snapshots would use up the space that it needs.
         if (now.isLogFull && !now.isFreeing && !Headroom.copiesFreeNothing(limits, now)) {
             return Reason.LOG_FULL;
         }
@@ -127,15 +136,15 @@ public final class Planner {
             return Reason.SPACE;
         }
         final boolean isWorthIt = isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes);
-        // One small entry can delete a whole range or table.
+        // Also check whether the state has shrunk, because one small entry can delete a whole range or table.
         if (now.isIdle && (isWorthIt || now.shrunkBytes >= Math.max(limits.unitBytes(), now.liveBytes / 4))) {
             return Reason.IDLE;
         }
-        // A snapshot during the replay of a start would compete with it for the disk, and be outdated at its end.
+        // A snapshot during startup replay would compete with the replay for the disk, and would be outdated when the replay ends.
         if (isWorthIt && !now.isStarting && limits.replayNs() > 0 && now.replayNs >= REPLAY_DUE * limits.replayNs()) {
             return Reason.REPLAY;
         }
-        // A member whose snapshots fail does not lead, so it tries again even if no trigger fires.
+        // A member whose snapshots fail cannot be leader, so it retries even if no trigger fires.
         return now.isFailing ? Reason.RETRY : Reason.NONE;
     }
 
@@ -157,7 +166,8 @@ public final class Planner {
             return Reason.NONE;
         }
         if (plan.isShortOfSpace) {
-            // The more headroom is left, the more a cycle must free. With a fallback it would take two, so that is given up first.
+            // The more headroom is left, the more a cleaning cycle must free to be worthwhile. An optional fallback is dropped first, because it
+            // doubles the cycles needed.
             final boolean isLastResort = now.isFull && now.isIdle || now.isLogFull || plan.headroomBytes < -margin / 3;
             final long shareMin = isLastResort ? 0 : now.liveStoredBytes / COPIED_PER_FREED_MAX;
             final long wanted = Math.max(margin / 8 + now.overheadBytes, Math.max(shareMin, Math.min(plan.headroomBytes, now.liveStoredBytes / 2)));
@@ -171,7 +181,10 @@ public final class Planner {
         return now.isIdle && isWorthIt ? Reason.IDLE : Reason.NONE;
     }
 
-    /** Converts what is left of the replay bound and of the headroom into bytes of log, at the cost per byte since the newest snapshot. */
+    /**
+     * Sets the write throttle. The remaining replay time and headroom are converted into bytes of log, using the cost per byte observed since the
+     * newest snapshot.
+     */
     private static void limitWriters(
         final PlanLimits limits, final Measurements now, final long margin, final boolean isReclaiming, final Plan plan) {
         plan.slowReason = Reason.NONE;
@@ -180,11 +193,12 @@ public final class Planner {
         plan.slowRoomBytesMin = 1;
         final double leftNs = now.isWriting && now.progress > HEAD_START ? now.writingNs * (1 - now.progress) / now.progress : now.durationNs;
         plan.horizonNs = HORIZON_MIN_NS + (long)leftNs;
-        // Nobody waits for the replay of a follower.
+        // Do not throttle during startup replay or shutdown. A follower's replay may be throttled, because no client waits for it.
         if (now.isStarting && !now.isFollowing || now.isClosing) {
             return;
         }
-        // A follower that applied more slowly would only have more to replay, and waiting is of no use while snapshots fail.
+        // Only a leader enforces the replay limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots
+        // fail.
         final boolean boundsReplay = now.isLeading && !now.isFailing;
         if (boundsReplay && limits.replayNs() > 0 && now.replayNs > 0 && isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
             final double bytesPerNs = (double)now.logBytes / now.replayNs;
@@ -195,9 +209,9 @@ public final class Planner {
         final double dirtyPerByte = now.isWriting && now.nextLogBytes > sampleBytes ? (double)now.nextDirtyBytes / now.nextLogBytes :
             now.dirtyBytes / Math.max(now.logBytes, Math.max(1, sampleBytes));
         final double costPerByte = Math.max(HEADROOM_PER_LOG_BYTE_MIN, 1 + 2 * dirtyPerByte);
-        // A full volume takes only deletes, which may use most of the margin.
+        // A full volume accepts only deletes, which may use most of the margin.
         final long lowest = plan.isFull ? -margin / 4 * 3 : -margin / 4;
-        // While nothing is reclaimed, waiting gains nothing: committed entries keep their log until they are applied and in a snapshot.
+        // If nothing is being reclaimed, stalling gains nothing: committed entries occupy the log until they are applied and included in a snapshot.
         final boolean mayGoOn = !isReclaiming && !now.isFailing && now.freeBytes > Headroom.snapshotBytes(now) + margin / 4;
         final long roomBytes = Math.max(plan.headroomBytes - lowest, mayGoOn ? margin / 8 : Long.MIN_VALUE);
         limit(now, plan, Reason.SPACE, (roomBytes - 2 * margin) / costPerByte, roomBytes / costPerByte);
@@ -209,15 +223,15 @@ public final class Planner {
             plan.slowAfterBytes = (long)Math.max(0, afterBytes);
             plan.slowUntilBytes = (long)Math.max(0, untilBytes);
             final long floorNs = reason == Reason.SPACE ? SPACE_FLOOR_NS : REPLAY_FLOOR_NS;
-            // A snapshot that is overdue may take as long again.
+            // Assume that an overdue snapshot needs as much time again as it has already taken.
             final long waitNs = Math.max(plan.horizonNs, now.isWriting ? now.writingNs : 0);
             plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(floorNs, 16 * waitNs));
         }
     }
 
-    /** Whether the log grows towards the next snapshot faster than this one is written. */
+    /** Returns true if the log approaches the next snapshot's trigger faster than the current snapshot is being written. */
     private static boolean isLate(final PlanLimits limits, final Measurements now) {
-        // What was left of the replay bound when the snapshot began.
+        // The part of the replay limit that was still unused when this snapshot started.
         final double roomNs = REPLAY_SLOW * limits.replayNs() - Math.max(0, now.replayNs - now.nextReplayNs);
         final double used = Math.max(
             limits.replayNs() == 0 ? 0 : now.nextReplayNs / Math.max(1, roomNs),

@@ -1,6 +1,9 @@
 package io.cairn.snapshot.plan;
 
-/** Why a snapshot or a compaction is due, or why writers are slowed. The ordinal is published as a counter: only append. */
+/**
+ * The reason why a snapshot or compaction is due, or why writers are throttled. The ordinal is published in a counter, so add new constants only at
+ * the end.
+ */
 public enum Reason {
     NONE(""),
     ENTRIES("snapshot.trigger.entries was reached"),
@@ -21,7 +24,7 @@ public enum Reason {
         this.text = text;
     }
 
-    /** @return a clause for an operator; empty for {@link #NONE}. */
+    /** Returns the reason as a clause for operator messages, or an empty string for {@link #NONE}. */
     public String text() {
         return text;
     }

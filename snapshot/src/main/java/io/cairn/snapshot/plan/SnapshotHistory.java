@@ -1,12 +1,12 @@
 package io.cairn.snapshot.plan;
 
 /**
- * What the {@link Planner} needs to know of earlier snapshots: where the newest one was frozen, requests, and the backoff after failures. It keeps
- * no clock. Owner: the Snapshotter.
+ * Tracks what the {@link Planner} needs to know about past snapshots: the log position of the newest one, pending requests, and the backoff after
+ * failures. The caller supplies all times. Owned by the Snapshotter.
  */
 public final class SnapshotHistory {
     private static final long NS_PER_MS = 1_000_000L;
-    /** Writes are refused once changed pages fill the cache or the volume, so a disk that has room again must be noticed soon. */
+    /** Caps the backoff while writes are being rejected because the cache or the volume is full, so that a recovered disk is noticed quickly. */
     private static final long URGENT_BACKOFF_MAX_NS = 4_000 * NS_PER_MS;
 
     private final long backoffMinNs;
@@ -22,14 +22,14 @@ public final class SnapshotHistory {
     private boolean isWriting;
     private boolean isDemanded;
 
-    /** The backoff doubles from the first value to the second. Age counts from now until a snapshot is known. */
+    /** The backoff doubles from {@code backoffMinNs} up to {@code backoffMaxNs}. Until there is a snapshot, its age counts from {@code nowNs}. */
     public SnapshotHistory(final long backoffMinNs, final long backoffMaxNs, final long nowNs) {
         this.backoffMinNs = backoffMinNs;
         this.backoffMaxNs = backoffMaxNs;
         timeNs = nowNs;
     }
 
-    /** The state was restored from a snapshot, or is empty. Log bytes are a position that only grows. */
+    /** Records that the state was restored from a snapshot, or is empty. {@code logPosition} counts bytes of log and never decreases. */
     public void restored(final long snapshotIndex, final long logPosition, final long snapshotBytes, final long nowNs) {
         index = snapshotIndex;
         logBytes = logPosition;
@@ -38,25 +38,25 @@ public final class SnapshotHistory {
     }
 
     /**
-     * Counts the age from before this start, or a node that restarts more often than the interval would never take a snapshot. The wall clock may
-     * have been set meanwhile, so a time in the future counts as a whole interval.
+     * Backdates the snapshot's age to before this start. Otherwise a node that restarts more often than the interval would never take a snapshot. The
+     * wall clock may have been changed, so a time in the future counts as a full interval.
      */
     public void countsSince(final long sinceMs, final long epochMs, final long intervalNs, final long nowNs) {
         final boolean isWithin = sinceMs <= epochMs && epochMs - sinceMs < intervalNs / NS_PER_MS;
         timeNs = nowNs - (isWithin ? (epochMs - sinceMs) * NS_PER_MS : intervalNs);
     }
 
-    /** A snapshot that was found damaged no longer counts, and neither do the entries that it saved. */
+    /** Lowers the newest snapshot's index after a snapshot was found damaged, so that the entries it covered count towards the triggers again. */
     public void newest(final long snapshotIndex) {
         index = Math.min(index, snapshotIndex);
     }
 
-    /** Asks for a snapshot despite any backoff. The request is forgotten if nothing was applied since the last one. */
+    /** Requests a snapshot, ignoring any backoff. The request is dropped if nothing was applied since the last snapshot. */
     public void demand() {
         isDemanded = true;
     }
 
-    /** Serves the requests made so far. */
+    /** Records that a snapshot has started, which satisfies all requests so far. */
     public void begun() {
         isWriting = true;
         isDemanded = false;
@@ -76,17 +76,17 @@ public final class SnapshotHistory {
         failedNs = nowNs;
     }
 
-    /** Without a backoff. */
+    /** Records that the snapshot was cancelled, which causes no backoff. */
     public void cancelled() {
         isWriting = false;
     }
 
-    /** @return how many snapshots have failed in a row. */
+    /** Returns the number of consecutive failed snapshots. */
     public int failures() {
         return failures;
     }
 
-    /** Fills in what it knows. The state of the cache and of the volume must be filled in already. */
+    /** Fills in the history's fields of {@code now}. The caller must have set {@code isCacheDirty} and {@code isFull} first. */
     public void measure(final long appliedIndex, final long logPosition, final long nowNs, final Measurements now) {
         now.entries = appliedIndex - index;
         isDemanded &= isWriting || now.entries > 0;

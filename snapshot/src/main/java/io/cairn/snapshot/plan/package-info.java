@@ -1,5 +1,5 @@
 /**
- * Decisions about snapshots, as pure functions: {@link io.cairn.snapshot.plan.Planner} says when to write and how fast, and
- * {@link io.cairn.snapshot.plan.CleaningPace} how much of the chain a snapshot copies. Internal.
+ * The snapshot policy, as pure functions. {@link io.cairn.snapshot.plan.Planner} decides when and how fast to write, and
+ * {@link io.cairn.snapshot.plan.CleaningPace} decides how much of its chain a snapshot copies. Internal.
  */
 package io.cairn.snapshot.plan;
