@@ -6,15 +6,18 @@ import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Spreads the preparation of a segment over time, unless the appender is about to need it. Owner: the {@link SegmentAllocator}. */
+/** Throttles the preallocation of a log segment, unless the appender will need it soon. Used by the {@link SegmentAllocator}. */
 final class PreparationPace {
     static final int SLICE_LENGTH = IoBudget.SLICE_BYTES_MIN;
-    /** Even urgent work is fsynced in parts, or a commit would wait for the whole segment. */
+    /** Even an urgent segment is fsynced after this many slices, or a commit could wait for the whole segment to be flushed. */
     private static final int URGENT_SLICES = 4;
     private static final int REST_SHARE = 3;
     private static final long REST_MAX_NS = 5_000_000L;
     private static final long REST_AHEAD_NS = 20_000_000L;
-    /** Each slice delays a commit. At 50 slices a second that sets the p99 of a single writer, who fills about ten. */
+    /**
+     * The maximum number of pauses between two slices. Each slice delays a commit, so 50 slices per second would set the p99 of a single writer,
+     * which fills only about ten.
+     */
     private static final int RESTS_AHEAD_MAX = 5;
 
     private final boolean isGentle;
@@ -29,7 +32,7 @@ final class PreparationPace {
     private long roomAtBeginBytes;
     private volatile boolean isHurried;
 
-    /** @param hasSpaceToFree whether the allocator has files to delete, which wait for this segment. */
+    /** @param hasSpaceToFree returns true if the allocator has files to delete, which must wait until this segment is finished. */
     PreparationPace(
         final boolean isGentle, final IoBudget budget, final PreTouch preTouch, final Queue<Segment> ready, final BooleanSupplier hasSpaceToFree) {
         this.hasSpaceToFree = hasSpaceToFree;
@@ -39,7 +42,7 @@ final class PreparationPace {
         this.ready = ready;
     }
 
-    /** No more pauses. Any thread. */
+    /** Disables all further pauses. Any thread may call this. */
     void hurry() {
         isHurried = true;
     }
@@ -51,7 +54,7 @@ final class PreparationPace {
         roomAtBeginBytes = roomBytes(preTouch.tail(), ready.peek());
     }
 
-    /** Counts a slice that was written. @return true if the slices so far should be fsynced now. */
+    /** Records that a slice was written. Returns true if the slices written so far should be fsynced now. */
     boolean endSlice(final boolean isKeptClean) {
         unsyncedBytes += SLICE_LENGTH;
         preparedBytes += SLICE_LENGTH;
@@ -63,10 +66,11 @@ final class PreparationPace {
     }
 
     /**
-     * Between two slices of a segment that nobody waits for yet: three times as long as the slice took, so that whoever shares the core is kept
-     * waiting for a slice and not for a segment. Members that share a machine and a log's pace prepare theirs at the same moment. Longer where
-     * the {@link IoBudget} asks for it, and longer still while commits wait for the log and this work is ahead of the appender: spread over the time
-     * that a segment lasts, it causes no burst of load.
+     * Pauses between two slices of a segment that is not urgent. The pause is three times as long as the slice took, so other threads on this core
+     * wait for one slice rather than a whole segment. This matters because members that share a machine prepare their segments at the same time.
+     *
+     * <p>The pause is longer if the {@link IoBudget} requires it. It is longer still if commits are waiting for fsyncs and preparation is ahead of
+     * the appender, which spreads the load over the lifetime of a segment.
      */
     void rest() {
         if (!isGentle || isUrgent()) {
@@ -84,15 +88,16 @@ final class PreparationPace {
         sliceStartNs = System.nanoTime();
     }
 
-    /** Another segment is ready, and more of this one is prepared than the appender has filled of its own. */
+    /** Returns true if another segment is ready, and more of this one is prepared than the appender has filled of the active one. */
     private boolean isAhead() {
         final Segment tail = preTouch.tail();
         return !ready.isEmpty() && tail != null && preparedBytes > tail.publishedEnd();
     }
 
     /**
-     * True if the log is closing, or the appender may run out of room. It has enough if, at its present rate, it uses less than half of that
-     * room until this segment is finished. One that is far into its segment may be waiting with a long record, so its rate proves nothing.
+     * Returns true if the log is closing, or if the appender may run out of space before this segment is finished. It has enough if, at its current
+     * rate, it uses less than half of its space by then. The rate is ignored in the second half of a segment, where the appender may be stalled on a
+     * large record.
      */
     private boolean isUrgent() {
         final Segment next = ready.peek();
@@ -110,7 +115,10 @@ final class PreparationPace {
         return roomBytes < (segment.length() < segmentBytes ? segmentBytes : segmentBytes / 2);
     }
 
-    /** Whether half of the room lasts for the rest of a segment, if the appender has used so much during its first part. */
+    /**
+     * Returns true if the appender will use less than half of {@code roomBytes} before the segment is finished, given that it used {@code usedBytes}
+     * while {@code preparedBytes} were prepared.
+     */
     static boolean lasts(final long roomBytes, final long usedBytes, final long preparedBytes, final long segmentBytes) {
         return 2.0 * usedBytes * (segmentBytes - preparedBytes) < (double)roomBytes * preparedBytes;
     }

@@ -17,14 +17,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps segments ready for the appender, and decides which released ones are recycled or deleted. It may block on the disk, so the engine gives it a
- * thread of its own; tests and {@link WalContext#prepareInline()} drive it by hand. Calls exclude each other.
+ * Preallocates log segments for the appender, and recycles or deletes compacted ones. It may block on disk I/O, so the engine runs it on its own
+ * thread. Tests and {@link WalContext#prepareInline()} call it directly. Its monitor serializes the calls that do I/O.
  */
 public final class SegmentAllocator implements Agent {
     static final int RETIRED_CAPACITY = 1024;
     /**
-     * The most cycles between two checks whether a full disk has room again, and those for which appends wait there for a reader of a segment that
-     * could be recycled: a reader that stands still must not block them for ever.
+     * The maximum number of duty cycles between two checks of a full disk. It also limits how long appends on a full disk wait for a reader to
+     * release a recyclable segment, so that a stalled reader cannot block them forever.
      */
     static final int FULL_CYCLES = 256;
     private static final long MEASURE_FULL_MS = 20;
@@ -32,7 +32,7 @@ public final class SegmentAllocator implements Agent {
     private static final long PARK_BUSY_NS = 5_000_000L;
     private static final long PARK_PINNED_NS = 200_000_000L;
     private static final long PARK_IDLE_NS = 1_000_000_000L;
-    /** So many entries end an idle park where pages are touched ahead; a tick now and then does not. */
+    /** If pre-faulting is enabled, this many appended entries wake the idle allocator. An occasional tick entry does not. */
     private static final int WAKING_ENTRIES = 16;
 
     private final WalContext context;
@@ -41,7 +41,7 @@ public final class SegmentAllocator implements Agent {
     private final long clusterId;
     private final CursorRegistry cursors;
     private final LogHealth health;
-    /** The appender takes from the head; the allocator takes oversized ones back. */
+    /** The prepared segments. The appender takes them from the head, and the allocator takes oversized ones back. */
     private final Queue<Segment> ready = new ConcurrentLinkedQueue<>();
     private final ManyToOneConcurrentArrayQueue<Segment> retired = new ManyToOneConcurrentArrayQueue<>(RETIRED_CAPACITY);
     private final Deque<Segment> waiting = new ArrayDeque<>();
@@ -59,7 +59,7 @@ public final class SegmentAllocator implements Agent {
     private long parkedAtIndex;
     private long nowMs;
     private long measuredMs;
-    /** No prepared segment is longer. */
+    /** An upper bound on the length of the prepared segments. */
     private int readyLengthMax;
     private boolean diskFull;
     private int fullCycles;
@@ -72,7 +72,7 @@ public final class SegmentAllocator implements Agent {
     private volatile boolean isShrinking;
     private volatile int shrinksRequested;
     private volatile int shrinksSeen;
-    /** The last segment while it is to be ended early, otherwise null. */
+    /** The active segment if it is oversized and should be rolled early, otherwise null. */
     private volatile Segment oversizedTail;
     private volatile boolean isTrimmed;
     private volatile boolean exhausted;
@@ -92,7 +92,7 @@ public final class SegmentAllocator implements Agent {
         factory = new SegmentFactory(context, clusterId, metadata, health, pace, diskBytes, () -> diskFull = true);
     }
 
-    /** Called when recovery is over. */
+    /** Attaches the allocator to the appender, and initializes the disk usage. Called once recovery is complete. */
     synchronized void follow(final LogAppender logAppender, final LongSupplier logSizeBytes, final long otherBytes) {
         appender = logAppender;
         logBytes = logSizeBytes;
@@ -103,7 +103,7 @@ public final class SegmentAllocator implements Agent {
         sizing.start(context.epochClockMs().getAsLong(), appender.publishedBytes(), appender.touchSegment().length());
     }
 
-    /** A file from an earlier run that may become a segment again. It is named as one in preparation, since its bytes mean nothing. */
+    /** Adds a file from an earlier run to the pool for recycling. The file has the name of a segment in preparation, so its contents are ignored. */
     synchronized void leftover(final SpareFile file) {
         pool.add(file);
     }
@@ -128,7 +128,7 @@ public final class SegmentAllocator implements Agent {
         work += takeBackOversized();
         work += preTouch.doWork();
         if (isShrinking && context.acknowledgesUnforced()) {
-            // A compaction waits for the removal, and no commit waits for the disk.
+            // Delete at full speed, because a compaction is waiting for the space and no commit waits for an fsync.
             removal.hurry();
         }
         work += removal.doWork(System.nanoTime(), budget);
@@ -166,8 +166,8 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * The unused part of a segment that ends early is lost until the segment is released, so the volume must have as much room. An empty one stays:
-     * its successor would have the same base.
+     * Returns the active segment if it should be rolled early, or null. Its unused space is lost until it is compacted, so the volume must have that
+     * much free. An empty segment is never rolled, because its successor would have the same base index.
      */
     private Segment findOversizedTail() {
         final Segment tail = appender.touchSegment();
@@ -177,7 +177,7 @@ public final class SegmentAllocator implements Agent {
         return isDue ? tail : null;
     }
 
-    /** Any thread. */
+    /** Returns the active segment if it should be rolled early, or null. Any thread may call this. */
     Segment oversizedTail() {
         return oversizedTail;
     }
@@ -187,11 +187,7 @@ public final class SegmentAllocator implements Agent {
         sizing.measure(logBytes.getAsLong());
     }
 
-    /**
-     * How long the calling thread may park after a cycle without work. It is unparked when there is new work.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns how long the calling thread may park after a duty cycle without work. The thread is unparked when new work arrives. */
     public synchronized long parkNs() {
         final long index = appender.publishedIndex();
         final boolean isLoaded = preTouch.isEnabled() && index - parkedAtIndex > 1;
@@ -206,19 +202,16 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Keeps room for other files on the log's volume: no segment is created that would leave less usable space. Segments get shorter as the room
-     * runs out, and are still recycled. A log that cannot go on without a segment, after a reset or for a repair, takes one regardless. Any thread.
-     *
-     * @param bytes counts until it is set again; 0 at first.
+     * Reserves disk space for other files on the log's volume; the default is 0. No segment is created that would leave less free. As space runs out,
+     * segments get shorter and are still recycled. A log reset or repair ignores the reserve. Any thread may call this.
      */
     public void leaveFree(final long bytes) {
         reservedBytes = Math.max(0, bytes);
     }
 
     /**
-     * Whether released segments are deleted instead of kept for reuse, and prepared ones are no longer than the present load needs. Any thread.
-     *
-     * @param value true while little is written, or disk is to be given back.
+     * While {@code value} is true, compacted segments are deleted instead of recycled, and prepared segments shrink to fit the current load. Use it
+     * while the log is idle or disk space is needed. Any thread may call this.
      */
     public void trim(final boolean value) {
         if (value != isTrimming) {
@@ -228,15 +221,14 @@ public final class SegmentAllocator implements Agent {
         }
     }
 
-    /** The last value given to {@link #trim}. Any thread. */
+    /** Returns the value last passed to {@link #trim}. Any thread may call this. */
     public boolean isTrimming() {
         return isTrimming;
     }
 
     /**
-     * As {@link #trim}, and the load so far is forgotten, so that the log shrinks at once. One thread at a time.
-     *
-     * @param value true for the time of a compaction.
+     * Like {@link #trim}, but also discards the load history, so that the log shrinks at once. Set it for the duration of a compaction, from one
+     * thread at a time.
      */
     public void shrink(final boolean value) {
         if (value != isShrinking) {
@@ -247,19 +239,17 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Where memory is short, the system writes the zeros of a prepared segment to the disk, evicts them and has to read them again. A log whose
-     * commits wait for no fsync then takes new files, which read as zeros without that. It still recycles when the disk is full. Any thread.
-     *
-     * @param value counts until it is set again.
+     * Sets whether memory is short. The OS would then write out the zeros of a prepared segment, evict them, and read them back. To avoid that, a log
+     * whose commits do not wait for fsyncs uses new files, which read as zeros without I/O. It still recycles if the disk is full. Any thread may
+     * call this.
      */
     public void spareMemory(final boolean value) {
         isSparingMemory = value;
     }
 
     /**
-     * Whether {@link #trim} or {@link #shrink} has taken effect. Any thread.
-     *
-     * @return true once no released segment is kept, except those that a cursor still reads, and an oversized last segment is sealed.
+     * Returns true once {@link #trim} or {@link #shrink} has taken effect: an oversized active segment has been rolled, and the only compacted
+     * segments left are those that a cursor still reads. Any thread may call this.
      */
     public boolean isTrimmed() {
         return shrinksSeen == shrinksRequested && retired.isEmpty() && isTrimmed;
@@ -269,7 +259,7 @@ public final class SegmentAllocator implements Agent {
         return isGivingBack() || !retired.isEmpty() || removal.isFreeing();
     }
 
-    /** Deletes a spare file that is not going to be recycled. */
+    /** Deletes one spare file that will not be recycled. */
     private int trimOne() {
         for (int i = pool.size(); i > 0; i--) {
             final SpareFile file = pool.poll();
@@ -286,7 +276,10 @@ public final class SegmentAllocator implements Agent {
         return sizing.isWorthKeeping(length, factory.canCreateUntouched());
     }
 
-    /** Replaces one prepared segment by a shorter one. Until then it is in the pool, so a full disk cannot leave the log without it. */
+    /**
+     * Replaces an oversized prepared segment with a shorter one. The old file goes into the pool first, so that it can be recycled if the disk is
+     * full.
+     */
     private int takeBackOversized() {
         if (!sizing.isOversized(readyLengthMax)) {
             return 0;
@@ -306,12 +299,12 @@ public final class SegmentAllocator implements Agent {
         return 1 + prepareOne(false);
     }
 
-    /** All files in the log's directory. Any thread. */
+    /** Returns the total size of the files in the log's directory. Any thread may call this. */
     long diskBytes() {
         return diskBytes.get();
     }
 
-    /** The log is about to be closed: the segment in preparation is finished without pauses. Any thread. */
+    /** Finishes the segment in preparation without pauses, because the log is about to close. Any thread may call this. */
     public void hurry() {
         pace.hurry();
     }
@@ -330,18 +323,16 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Has the disk run full, with nothing prepared and nothing to recycle, or nothing but what somebody has been reading for a while?
-     *
-     * @return true if an append that needs another segment cannot go on.
+     * Returns true if an append that needs a new segment cannot proceed: the disk is full, no segment is prepared, and none can be recycled or a
+     * reader has pinned the recyclable ones for too long.
      */
     public boolean isOutOfSpace() {
         return exhausted;
     }
 
     /**
-     * Looks, before any agent runs, whether another segment can be had at all: appends need not wait then to hear that the disk is full.
-     *
-     * @return false when there is neither a file to recycle nor room for another.
+     * Returns false if there is neither a file to recycle nor space for a new segment. Call it before any agent runs, so that appends fail at once on
+     * a full disk instead of waiting.
      */
     public synchronized boolean hasRoom() {
         if (ready.isEmpty() && pool.isEmpty() && retired.isEmpty() && waiting.isEmpty() &&
@@ -352,11 +343,7 @@ public final class SegmentAllocator implements Agent {
         return !exhausted;
     }
 
-    /**
-     * How many segments are prepared.
-     *
-     * @return the number ready to be begun.
-     */
+    /** Returns the number of prepared segments. */
     public int readyCount() {
         return ready.size();
     }
@@ -375,7 +362,10 @@ public final class SegmentAllocator implements Agent {
         return clusterId;
     }
 
-    /** Replaces a lost segment, as long as the room allows; null where the disk has no room. Syncer, while the Sequencer goes on. */
+    /**
+     * Creates a segment to replace a lost one, as long as the free space allows. Returns null if the disk is full. The Syncer calls this while the
+     * Sequencer keeps running.
+     */
     synchronized Segment prepareApart() {
         if (closed || health.isFailed()) {
             return null;
@@ -384,20 +374,21 @@ public final class SegmentAllocator implements Agent {
         return create(sizing.lengthForRoom(), true, true);
     }
 
-    /** The next prepared segment, null if there is none. Sequencer, or the Syncer while the Sequencer rests. */
+    /** Returns the next prepared segment, or null. Called by the Sequencer, or by the Syncer while the Sequencer is paused. */
     Segment take() {
         final Segment segment = ready.poll();
         alarm.ring();
         return segment;
     }
 
-    /** How many more segments can be retired now. */
+    /** Returns how many more segments {@link #retire} can accept now. */
     int retirable() {
         return RETIRED_CAPACITY - retired.size();
     }
 
     /**
-     * Takes a segment that nobody may pin any more. One without a path is gone from the directory already and is only unmapped.
+     * Queues a segment for recycling or deletion, after which no reader may pin it. A segment without a path has already been deleted and is only
+     * unmapped.
      */
     void retire(final Segment segment) {
         segment.retire();
@@ -437,7 +428,10 @@ public final class SegmentAllocator implements Agent {
         return work;
     }
 
-    /** Asks the file system only now and then, and wants room for two segments, so that a disk that is nearly full does not go to and fro. */
+    /**
+     * Checks whether a full disk has space again. It polls the file system only occasionally, and requires space for two segments so that a nearly
+     * full disk does not flap.
+     */
     private boolean hasRoomAgain() {
         fullCycles++;
         if (fullCycles < FULL_CYCLES && Math.abs(nowMs - measuredMs) < MEASURE_FULL_MS) {
@@ -449,7 +443,10 @@ public final class SegmentAllocator implements Agent {
         return !diskFull;
     }
 
-    /** As {@link #take}, for a log that cannot go on without a segment: prepares one whatever was found or reserved before. */
+    /**
+     * Like {@link #take}, for a log that cannot continue without a segment. If none is ready it prepares one, ignoring the space reserve and any
+     * earlier disk-full result.
+     */
     synchronized Segment takeOrPrepare() {
         Segment segment = take();
         diskFull = false;
@@ -517,7 +514,10 @@ public final class SegmentAllocator implements Agent {
         return null;
     }
 
-    /** A quota can refuse what the volume has room for, so the minimum is tried too. */
+    /**
+     * Creates a segment, or returns null if there is no space. It retries with the minimum length, because a quota can reject a file that the volume
+     * has room for.
+     */
     private Segment create(final int length, final boolean isTouched, final boolean ignoresReservation) {
         if (!ignoresReservation && !sizing.mayCreate(length)) {
             diskFull = true;
@@ -532,7 +532,7 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Unmaps what is prepared, pooled or waiting; these files stay and are found again. What an earlier run left and nobody needed is deleted.
+     * Unmaps all prepared, spare and retired segments, whose files are reused by the next run. Unused spare files from an earlier run are deleted.
      */
     void close() {
         pace.hurry();
