@@ -36,21 +36,19 @@ import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
 import static io.cairn.engine.config.ConfigKeys.WAL_RECORD_MAX;
 import static io.cairn.engine.config.ConfigKeys.WAL_SEGMENT_SIZE;
 
-/**
- * Rules between keys. Each value is right by itself when they are judged.
- */
+/** Checks the constraints between configuration keys. Each value has already been validated individually. */
 final class ConfigValidator {
-    /** Header page and record header of a segment, footer and sparse index of a sealed one, rounded up generously. */
+    /** A generous bound on a segment's overhead: its header page, record headers, footer and sparse index. */
     private static final long SEGMENT_OVERHEAD_BYTES = 16 * 1024;
-    /** An Agrona ring takes messages up to an eighth of its capacity. */
+    /** An Agrona ring buffer accepts messages of up to an eighth of its capacity. */
     private static final long RING_MESSAGES_MIN = 8;
-    /** Framing of a command or a reply in a ring. */
+    /** The allowance for the headers of a command or reply in a ring buffer. */
     private static final long RING_FRAME_BYTES = 1024;
-    /** What a small reply takes in its ring. */
+    /** The space that a small reply takes in a ring buffer. */
     private static final long REPLY_SLOT_BYTES = 128;
 
     private static final long KIB = 1024;
-    /** The longest message of Aeron, however long a term is. */
+    /** Aeron's maximum message length, regardless of the term length. */
     private static final long MESSAGE_BYTES_CAP = 16 * KIB * KIB;
     private static final long MTU_UNIT = 32;
     private static final long MTU_MIN = 512;
@@ -62,15 +60,15 @@ final class ConfigValidator {
         return 2 * recordBytesMax + SEGMENT_OVERHEAD_BYTES;
     }
 
-    /** Applies to a term buffer too. */
+    /** Returns the minimum size of a ring buffer or Aeron term buffer that can carry the largest record. */
     static long ringBytesMin(final long recordBytesMax) {
         return RING_MESSAGES_MIN * (recordBytesMax + RING_FRAME_BYTES);
     }
 
     /**
-     * Refuse what cannot work.
+     * Rejects combinations of values that cannot work.
      *
-     * @throws ConfigException on the first contradiction.
+     * @throws ConfigException for the first conflict found.
      */
     static void refuse(final EffectiveConfiguration configuration) {
         final long recordBytesMax = configuration.sizeBytes(WAL_RECORD_MAX);
@@ -104,11 +102,7 @@ final class ConfigValidator {
         }
     }
 
-    /**
-     * Find what is allowed, yet probably not meant.
-     *
-     * @return one line each.
-     */
+    /** Returns one warning for each setting that is valid but probably unintended. */
     static List<String> doubts(final EffectiveConfiguration configuration) {
         final List<String> doubts = new ArrayList<>();
         final ProcessLimits limits = configuration.limits();
@@ -176,9 +170,9 @@ final class ConfigValidator {
     }
 
     /**
-     * Refuse what works on a node of its own and not between members.
+     * Rejects values that work on a single node but not in a cluster.
      *
-     * @throws ConfigException with the way out.
+     * @throws ConfigException for the first such value; the message suggests a fix.
      */
     static void refuseForMember(final EffectiveConfiguration configuration) {
         MemberIds.mask(configuration, CLUSTER_PREFERRED_LEADERS);

@@ -10,13 +10,13 @@ import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_READ_THREADS;
 import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
 
 /**
- * Defaults and values of a profile, made smaller where the process may have less than the machine has. A value that the user set is not changed.
+ * Lowers default and profile values to fit the process's memory and CPU limits, as in a container. Values set by the user are never changed.
  * {@link ProfileFit} does the same for threading and idle strategies.
  */
 final class LimitedDefaults {
-    /** Code, stacks and rings of a node, and the files of the media driver where it has two peers. */
+    /** The memory reserved for a node's code, stacks and ring buffers, and for the media driver's files with two peers. */
     private static final long OVERHEAD_BYTES = 256L << 20;
-    /** However little there is, the state gets a part of it. */
+    /** The page cache always gets at least 1 / SHARE_MIN of the memory limit. */
     private static final int SHARE_MIN = 8;
     private static final int MIB_SHIFT = 20;
 
@@ -38,7 +38,10 @@ final class LimitedDefaults {
         }
     }
 
-    /** Half of what the heap leaves. The rest is for the kernel's cache of the log and the snapshots, which counts against the limit too. */
+    /**
+     * Gives the page cache half of the memory left after the heap and the overhead. The rest is for the OS page cache of the log and snapshots, which
+     * also counts against the limit.
+     */
     private void limitCache(final long heapBytes) {
         final long bytes = Math.max((limits.memoryBytes() - heapBytes - OVERHEAD_BYTES) / 2, limits.memoryBytes() / SHARE_MIN);
         put(STATE_CACHE_SIZE, Math.max(1, bytes >> MIB_SHIFT) + "m", "memory limit of " + written(limits.memoryBytes()));

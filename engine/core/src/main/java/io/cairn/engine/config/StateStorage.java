@@ -1,11 +1,9 @@
 package io.cairn.engine.config;
 
-/**
- * Where the pages of the state live.
- */
+/** The values of the obsolete key {@code state.storage}. Both use the page cache, which lets the state exceed memory. */
 public enum StateStorage {
-    /** Anonymous memory. */
+    /** Pages are cached in memory and read from the snapshot files on demand. */
     MEMORY,
-    /** A mapped scratch file, so that the state may exceed memory. It is not durable and is made anew at every start. */
+    /** Accepted for compatibility, and behaves like {@link #MEMORY}. A scratch file left by an older version is deleted at startup. */
     FILE
 }

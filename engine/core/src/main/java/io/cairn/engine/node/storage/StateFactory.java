@@ -25,28 +25,28 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Makes arenas and machines: at the start, and again for each snapshot that is installed while the node runs. Owner: whoever opens the node, then
- * the Snapshotter.
+ * Creates arenas and state machines, at startup and for each snapshot installed while the node runs. Used first by the thread that opens the node,
+ * then by the Snapshotter.
  */
 public final class StateFactory {
-    /** What a record holds besides the value: a key of 1 KiB, the command's own fields, a session's header. */
+    /** The space in a log record besides the value: a 1 KiB key, the command's fields and a session header. */
     private static final int COMMAND_OVERHEAD = Limits.BASE_KEY_BYTES_MAX + 256;
     /**
-     * An arena may become so many times as large as what is admitted to it, and larger by so much at least: what is in the log is applied, or the
-     * node would not start again. Why there may be more than fits is told at {@link io.cairn.fsm.StateAdmission}.
+     * An arena may grow to this multiple of the admission limit, and by at least BEYOND_BOUND_MIN bytes. Logged entries must always be applied, or
+     * the node could not restart. {@link io.cairn.fsm.StateAdmission} explains how the log can exceed the limit.
      */
     private static final int BEYOND_BOUND = 8;
     private static final long BEYOND_BOUND_MIN = 1L << 30;
-    /** Leaves some of the page ids to that reserve. */
+    /** Caps the admission limit, so that page ids remain for growth beyond it. */
     private static final long ADMITTED_PAGES_MAX = 15L << 27;
-    /** The tables take about 48 bytes for each page, and may have three quarters of the heap. */
+    /** The page tables use about 48 bytes of heap per page. Budgeting 64 limits them to three quarters of the heap. */
     private static final int HEAP_BYTES_PER_PAGE = 64;
-    /** What an engine needs of the heap whatever its state. */
+    /** The heap that an engine needs regardless of the size of its state. */
     private static final long HEAP_BASE_BYTES = 32L << 20;
 
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
-    /** One for each page size: a snapshot of another member may have another than this node. */
+    /** One cache per page size, because a snapshot from a peer may use a different page size than this node. */
     private final Map<Integer, PageCache> caches = new ConcurrentHashMap<>();
 
     StateFactory(final NodeSettings settings) {
@@ -68,7 +68,7 @@ public final class StateFactory {
         return new PageCache(CacheSize.of(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
     }
 
-    /** A blank state. That of a member is at the base feature level until its log says otherwise. */
+    /** Creates an empty state. A cluster member uses page format 1 until its log raises the feature level. */
     Tables newTables() {
         final PageArena arena = newArena((int)configuration.sizeBytes(ConfigKeys.STATE_PAGE_SIZE));
         if (settings.member()) {
@@ -77,7 +77,7 @@ public final class StateFactory {
         return new Tables(arena);
     }
 
-    /** Keeps the pages of a member at version 1 if its snapshot is of a time when older members had to understand them. */
+    /** Restricts a member to page format 1 if its snapshot is at the base feature level, at which older members must be able to read the pages. */
     LoadedSnapshot withFormat(final LoadedSnapshot loaded) {
         final SnapshotManifest manifest = loaded.manifest();
         if (settings.member() && manifest.formatVersion() == 1 &&
@@ -91,7 +91,10 @@ public final class StateFactory {
         return (int)Math.min(configuration.sizeBytes(ConfigKeys.STATE_MEMORY_MAX) / pageSize, ADMITTED_PAGES_MAX);
     }
 
-    /** The page tables grow on the heap with the state. Writes are refused before they exhaust it, which would stop the whole process. */
+    /**
+     * Returns the page count at which writes are rejected. The page tables grow on the heap, so the limit also prevents running out of heap, which
+     * would stop the whole process.
+     */
     static int admittedPages(final EffectiveConfiguration configuration, final int pageSize, final long heapBytes) {
         final long roomBytes = Math.max(heapBytes / 4, heapBytes - HEAP_BASE_BYTES);
         return (int)Math.min(admittedPages(configuration, pageSize), roomBytes / HEAP_BYTES_PER_PAGE);
@@ -119,23 +122,13 @@ public final class StateFactory {
         }
     }
 
-    /**
-     * The longest value that a command may have: what fits into a record beside a key of 1 KiB.
-     *
-     * @param configuration of the node.
-     * @return bytes.
-     */
+    /** Returns the maximum value length in bytes, which is what fits into a log record together with a 1 KiB key. */
     public static int valueBytesMax(final EffectiveConfiguration configuration) {
         final long recordBytes = configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX) - COMMAND_OVERHEAD;
         return (int)Math.max(1, Math.min(Limits.VALUE_BYTES_CAP, recordBytes));
     }
 
-    /**
-     * Gives a state whose pages are there its sessions and a machine of its own.
-     *
-     * @param state to be completed.
-     * @return the same.
-     */
+    /** Attaches a session table and a new state machine to a state whose pages are ready, and returns that state. */
     NodeState complete(final NodeState state) {
         final SessionTable sessions = new SessionTable(state.tables());
         final StateMachine machine = newMachine();
@@ -167,7 +160,7 @@ public final class StateFactory {
         }
     }
 
-    /** The machine did not take what the snapshot holds. */
+    /** Thrown if the state machine fails to restore itself from a snapshot. */
     static final class RestoreException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

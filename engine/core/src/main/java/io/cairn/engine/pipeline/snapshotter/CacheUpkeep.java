@@ -18,17 +18,18 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The Snapshotter's duties towards the page cache: it watches the memory that the copies of a snapshot take, and builds a new state
- * when a page turns out damaged.
- * <p>
- * The damaged snapshot is set aside and the newest one that is left is restored; the Applier then applies the log again, without answering. A member
- * whose log does not reach back that far asks the others for a snapshot. Only the set-aside changes the disk, and a start would do the same, so a
- * crash needs no argument of its own. After a passing read error nothing is set aside, and the same snapshot is restored once it can be read.
- * <p>
- * Owner: the Snapshotter.
+ * Handles the page cache on behalf of the Snapshotter: it monitors the memory used by copy-on-write during a snapshot, and rebuilds the state if a
+ * page turns out to be damaged.
+ *
+ * <p>To rebuild, it quarantines the damaged snapshot and restores the newest remaining one. The Applier then replays the log without sending replies.
+ * A member whose log does not reach back far enough requests a snapshot from its peers. After a transient read error nothing is quarantined, and the
+ * same snapshot is restored once it is readable.
+ *
+ * <p>A crash during a rebuild is harmless, because the quarantine is the only change on disk and a restart would make it too. Runs on the
+ * Snapshotter.
  */
 final class CacheUpkeep {
-    /** A snapshot ignores its rate while the old page versions that it keeps in memory exceed both a fifth of the state and this. */
+    /** A snapshot ignores its rate limit once the old page versions that it holds in memory exceed both this size and a fifth of the state. */
     private static final long RETIRED_BYTES_MIN = 64L << 20;
     private static final long REBUILD_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
     /** The node stops if it cannot read its snapshots for this long. */
@@ -42,7 +43,7 @@ final class CacheUpkeep {
     private final EngineStatistics statistics;
     private long retiredBytesBefore;
     private boolean hadTooManyCopies;
-    /** The page that made the state in use unusable; null if there is none. */
+    /** The unreadable page that has made the live state unusable, or null. */
     private SnapshotFinding unread;
     private long unreadSinceNs;
     private long retryNs;
@@ -61,13 +62,19 @@ final class CacheUpkeep {
         store = storage.snapshots();
     }
 
-    /** Before the state is frozen. Old versions that views keep are no reason to exceed the rate. */
+    /**
+     * Records the memory already held by old page versions, so that those kept for read views do not count against this snapshot. Call it before the
+     * state is captured.
+     */
     void onSnapshotBegun() {
         retiredBytesBefore = retiredBytes();
         hadTooManyCopies = false;
     }
 
-    /** Whether copy-on-write during this snapshot has taken too much memory. Slowing down again would only cause more copies. */
+    /**
+     * Returns true if copy-on-write during this snapshot has used too much memory. It then stays true, because throttling again would only cause more
+     * copies.
+     */
     boolean hasTooManyCopies() {
         hadTooManyCopies |= retiredBytes() - retiredBytesBefore > Math.max(RETIRED_BYTES_MIN, store.liveBytes() / 5);
         return hadTooManyCopies;
@@ -77,7 +84,10 @@ final class CacheUpkeep {
         return storage.cache().retiredBytes(storage.state().tables().arena());
     }
 
-    /** @return the index that a snapshot would have now. A state that is rebuilt from nothing has none until it knows the members again. */
+    /**
+     * Returns the index that a snapshot would have now. A state being rebuilt from an empty one cannot be snapshotted until it knows the cluster
+     * membership again, so it reports the newest snapshot's index.
+     */
     long snapshotIndex() {
         return positions.rebuiltIndex.get() >= 0 && storage.state().manifest() == null ? store.newestIndex() : positions.stateIndex();
     }
@@ -87,7 +97,7 @@ final class CacheUpkeep {
         positions.snapshotsFailing.set(0);
     }
 
-    /** Between snapshots: a failure no longer counts once there is nothing to write. */
+    /** Clears the flag that snapshots are failing once there is nothing left to write. Call it between snapshots. */
     void forgetFailure(final long appliedIndex) {
         if (positions.snapshotsFailing.get() != 0 && appliedIndex <= store.newestIndex()) {
             positions.snapshotsFailing.set(0);
@@ -101,9 +111,9 @@ final class CacheUpkeep {
     }
 
     /**
-     * While no snapshot is written or installed.
+     * Starts a rebuild if the live state has an unreadable page. Must not be called while a snapshot is being written or installed.
      *
-     * @return true if a damaged page was found, and a new state is on its way to the Applier.
+     * @return true if a new state has been handed to the Applier.
      * @throws EngineException if the page cannot be recovered.
      */
     boolean beginRebuild(final long nowNs) {
@@ -154,7 +164,8 @@ final class CacheUpkeep {
             store.setAside(finding);
         }
         final NodeState restored = storage.restoreAtMost(positions.applied.get());
-        // A release of the log may be under way. A member with peers can do without; a node that is alone has to try.
+        // A log compaction may be pending. A member assumes that it completes, because peers can send a snapshot; a single node must try the log that
+        // it has.
         final boolean isContinued = restored.index() + 1 >= (hasPeers ? firstIndex : storage.log().firstIndex());
         if (!isContinued && !hasPeers) {
             restored.close();
@@ -171,7 +182,7 @@ final class CacheUpkeep {
         applier.wakeup().signal();
     }
 
-    /** @return true once the new state is in use. */
+    /** Returns true once the Applier has switched to the rebuilt state. */
     boolean endRebuild() {
         if (applier.rebuild().state() != RebuildHandover.ADOPTED) {
             return false;
@@ -184,7 +195,7 @@ final class CacheUpkeep {
         return true;
     }
 
-    /** Whether the rebuilt state waits for a snapshot of another member. */
+    /** Returns true if the log does not continue the rebuilt state, so that a snapshot from a peer is needed. */
     boolean isIncomplete() {
         return !applier.rebuild().isLogContinued();
     }

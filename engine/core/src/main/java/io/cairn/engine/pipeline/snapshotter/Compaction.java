@@ -13,11 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * A compaction on request: takes a snapshot, has the store rewrite it and its fallback without dead pages, and waits until the old files and the log
- * before them are gone. Requests that arrive meanwhile share the next one. Each step is an ordinary snapshot or removal, so a crash needs no
- * argument of its own.
+ * Runs a compaction that a user has requested. It takes a snapshot, has the store rewrite that snapshot and its fallback without dead pages, and
+ * waits until the old files and log segments are deleted. Requests that arrive during a compaction share the next one. Each step is an ordinary
+ * snapshot or deletion, so it is crash-safe.
  *
- * <p>Owner: the Snapshotter, except where a method says otherwise.
+ * <p>Runs on the Snapshotter, unless a method allows any thread.
  */
 final class Compaction {
     private static final CompactionStatus NOT_BEGUN = new CompactionStatus(0, 0, 0, 0);
@@ -43,14 +43,14 @@ final class Compaction {
         store = storage.snapshots();
     }
 
-    /** Any thread. */
+    /** Queues a compaction request. Any thread may call this. */
     CompletableFuture<CompactionStatus> request() {
         final CompletableFuture<CompactionStatus> future = new CompletableFuture<>();
         requests.add(future);
         return future;
     }
 
-    /** @return progress of the compaction that runs, or the result of the last one. Any thread. */
+    /** Returns the progress of the running compaction, or the result of the last one. Any thread may call this. */
     CompactionStatus status() {
         return status;
     }
@@ -59,12 +59,12 @@ final class Compaction {
         return !waiting.isEmpty();
     }
 
-    /** Whether it waits for the released segments of the log to be deleted. */
+    /** Returns true while the compaction is waiting for compacted log segments to be deleted. */
     boolean isReleasing() {
         return isReleasing && isRunning();
     }
 
-    /** While no snapshot is written or received. */
+    /** Advances the compaction by one step. Must not be called while a snapshot is being written or received. */
     int doWork(final long appliedIndex) {
         if (!isRunning()) {
             return requests.isEmpty() || !release.beginCompaction() ? 0 : begin(appliedIndex);
@@ -109,7 +109,7 @@ final class Compaction {
         return 1;
     }
 
-    /** In every cycle. */
+    /** Publishes the progress after each MiB written. Called in every duty cycle. */
     void updateStatus() {
         final long writtenBytes = store.upkeep().writtenBytes() - writtenBytesBefore;
         if (isRunning() && writtenBytes - status.writtenBytes() >= STATUS_STEP_BYTES) {
@@ -121,7 +121,7 @@ final class Compaction {
         return store.allBytes() + storage.log().diskBytes();
     }
 
-    /** Ends the compaction that runs, if there is one. */
+    /** Aborts the running compaction, if any, and fails its futures. */
     void fail(final SnapshotException cause) {
         if (isRunning()) {
             store.upkeep().compact(0);
@@ -131,7 +131,7 @@ final class Compaction {
         }
     }
 
-    /** Any thread, once the Snapshotter has stopped. */
+    /** Fails the requests that have not started. Any thread may call this once the Snapshotter has stopped. */
     void refuseRequests(final SnapshotException cause) {
         for (CompletableFuture<CompactionStatus> request = requests.poll(); request != null; request = requests.poll()) {
             request.completeExceptionally(cause);

@@ -23,25 +23,28 @@ import io.cairn.wal.io.StorageFile;
 import org.agrona.concurrent.EpochClock;
 
 /**
- * Makes a state of an increment, beside the one in use: restores the newest snapshot of this member into a second arena, replaces the ranges that
- * changed, compares the digest with the sender's, and publishes the result as a snapshot of this member, which by the epochs of the restored pages
- * is an increment on the one it came from. From there on everything is as for a whole snapshot that was received ({@link InstallHandover}).
+ * Builds a new state from an incremental snapshot sent by a peer, without touching the live state. It restores this member's newest snapshot into a
+ * second arena, replaces the changed key ranges, and compares the digest with the sender's. It then publishes the result as a local snapshot, which
+ * may be incremental on the restored one. Installation continues as for a full snapshot ({@link InstallHandover}).
  *
  * <pre>
  *   restored ──► APPLYING ──► DIGESTING ──equal──► the intent is durable ──► WRITING ──published──► DONE
  *                                          any failure ──► the second arena is closed, nothing is left
  * </pre>
  *
- * <p>Crash, step by step: before the intent there is only memory and a file that the next start removes: the state is that of the newest snapshot
- * and the log, as before. Intent durable, snapshot not published: a start removes the intent, and the unpublished directory. Published: a start
- * restores it, finds that the log does not hold its last entry, and resets the log to it ({@code InstallIntent}). At no moment does the log move
- * beyond what a published snapshot here says: it is reset only once this one is published, restored and in use. A snapshot that was published and
- * then found not to be needed (the state came further by itself) is one of this member's like any other, of entries that are committed.
+ * <p>A crash leaves one of these states:
+ * <ol>
+ * <li>Before the install intent is durable, there is only a temporary file, which the next start deletes.</li>
+ * <li>After the intent but before publication, the next start deletes the intent and the unpublished directory.</li>
+ * <li>After publication, the next start restores the snapshot, finds that the log lacks its last entry, and resets the log to it
+ * ({@code InstallIntent}).</li>
+ * </ol>
  *
- * <p>The state in use goes on meanwhile: if it comes further than the snapshot that was the base, that does no harm, since the second arena is
- * built from the snapshot; if it comes further than the result, the result is declined.
+ * <p>The log is reset only after the snapshot is published and in use, so it never starts beyond a local snapshot. A published snapshot that turns
+ * out to be unnecessary is kept like any other, because it covers only committed entries.
  *
- * <p>Owner: the Snapshotter.
+ * <p>The live state keeps advancing meanwhile. Passing the base snapshot is harmless, because the second arena is built from that snapshot. If the
+ * live state passes the result, the result is declined. Runs on the Snapshotter.
  */
 final class IncrementAssembly {
     private enum Step {
@@ -50,7 +53,9 @@ final class IncrementAssembly {
 
     private static final int ENTRIES_PER_SLICE = 256;
     private static final long DIGEST_SLICE_BYTES = 64 << 10;
-    /** To put an entry in its place costs about as much as to write so many bytes; to look at a byte a fourth of writing it. */
+    /**
+     * Weights for the rate limit: applying an entry costs about as much as writing this many bytes, and hashing a byte costs a quarter of writing it.
+     */
     private static final int ENTRY_BYTES = 128;
     private static final int DIGEST_SHARE = 4;
     private static final long DIRTY_BYTES_MIN = 4 << 20;
@@ -71,13 +76,10 @@ final class IncrementAssembly {
     private NodeState state;
 
     /**
-     * @param storage        of the member.
-     * @param epochClock     dates the snapshot.
-     * @param bytesPerSecond at which snapshots are received.
-     * @param isIncremental  false where every snapshot is to be whole.
-     * @param header         of the increment.
-     * @param file           that holds it.
-     * @throws RuntimeException when there is nothing here to build it on.
+     * @param bytesPerSecond the rate limit of snapshot transfers, which also throttles this work.
+     * @param isIncremental false if local snapshots must always be full ones.
+     * @param file the received changes, which {@code header} describes.
+     * @throws RuntimeException if this member has no snapshot to which the changes can be applied.
      */
     IncrementAssembly(
         final NodeStorage storage,
@@ -106,11 +108,9 @@ final class IncrementAssembly {
     }
 
     /**
-     * One slice.
+     * Performs one slice of work, and returns the amount done.
      *
-     * @param nowNs monotonic time.
-     * @return amount of work done.
-     * @throws RuntimeException when it cannot go on: close it then.
+     * @throws RuntimeException if the assembly fails. The caller must then close it.
      */
     int doWork(final long nowNs) {
         if (step == Step.WRITING) {
@@ -137,7 +137,10 @@ final class IncrementAssembly {
         return 1;
     }
 
-    /** The changed pages stay in memory until the end. The sender answers the refusal with a whole snapshot, which needs none. */
+    /**
+     * Rejects changes that would not fit into the cache, where they must stay until the end. The sender then sends a full snapshot, which is written
+     * straight to disk.
+     */
     private void checkRoom() {
         final PageCache cache = storage.cache();
         if (cache.dirtyBytes(tables.arena()) > Math.max(DIRTY_BYTES_MIN, cache.capacityBytes() / 2)) {
@@ -178,12 +181,12 @@ final class IncrementAssembly {
         return work;
     }
 
-    /** @return the state, once it is published; whoever takes it closes it. */
+    /** Returns the new state once its snapshot is published, or null before that. The caller takes ownership and must close it. */
     NodeState state() {
         return state;
     }
 
-    /** Gives up, unless it is done. */
+    /** Aborts the assembly and frees the second arena, unless the assembly has completed. */
     void close() {
         if (step == Step.DONE) {
             return;

@@ -17,20 +17,19 @@ import io.cairn.snapshot.SnapshotStore;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The sender's part before an increment is sent: asks the member on which of its states one could be built, has the Applier freeze the state if
- * it knows what has changed since, and writes that to a file. For one member at a time. Where anything stands in the way the whole snapshot is
- * sent instead, and where one was refused the next one is whole.
+ * Prepares an incremental snapshot on the leader, for one peer at a time. It asks the peer which snapshot it has, has the Applier capture the state
+ * if the changes since then are known, and writes those changes to a file. If any step fails, or the peer has rejected an incremental snapshot, a
+ * full snapshot is sent instead.
  *
  * <pre>
- *   IDLE ──► ASKING ──BASE──► CAPTURING ──known here──► WRITING ──► the cargo is handed over ──► IDLE
- *               └─no base, no answer──────└──not known────────└──longer than the whole──► the member gets the whole
+ *   IDLE ──► ASKING ──reply──► CAPTURING ──changes known──► WRITING ──file ready──► IDLE
+ *               │                  │                           │
+ *               └─no base or reply─┴─changes unknown───────────┴─larger than full──► send a full snapshot
  * </pre>
  *
- * <p>What is asked for is a snapshot that the member holds, not only its last applied entry: its state is built from that beside the one in use.
- * An entry that was applied is committed, and so is everything up to the index that the increment leads to, so both are of one history whoever
- * led in between; the digest at the end is there for what nobody thought of.
- *
- * <p>Owner: the Snapshotter.
+ * <p>The base must be a snapshot that the peer holds, not just its applied index, because the peer builds the new state from that snapshot. Both the
+ * base and the target index are committed, so they belong to one history regardless of leader changes. The digest comparison is only a safeguard
+ * against bugs. Runs on the Snapshotter.
  */
 final class IncrementPreparer {
     private enum Step {
@@ -63,14 +62,8 @@ final class IncrementPreparer {
     private TransferSource ready;
 
     /**
-     * @param settings   of transfers.
-     * @param isOn       false where every member is sent the whole.
-     * @param storage    of this member.
-     * @param files      where increments are written.
-     * @param outlet     towards the other members.
-     * @param mailbox       says who is due.
-     * @param applier    freezes the state.
-     * @param statistics hear of what fails.
+     * @param isOn false to always send full snapshots.
+     * @param mailbox tells which peers need a snapshot.
      */
     IncrementPreparer(
         final TransferSettings settings,
@@ -93,12 +86,12 @@ final class IncrementPreparer {
         store = storage.snapshots();
     }
 
-    /** @return true when an increment is to be tried for a member before the whole. */
+    /** Returns true if an incremental snapshot should be tried for this peer before a full one. */
     boolean isFor(final int member) {
         return isOn && !wholeNext[member] && !refused[member];
     }
 
-    /** Begin, unless it is under way for this or another member. */
+    /** Starts preparing an incremental snapshot for a peer, unless one is already being prepared for any peer. */
     int prepare(final int member, final long id, final long nowNs) {
         if (step != Step.IDLE || ready != null) {
             return 0;
@@ -111,7 +104,7 @@ final class IncrementPreparer {
         return 1;
     }
 
-    /** Instead of a longer increment the whole snapshot is sent, which takes no room here. */
+    /** Limits the size of the temporary file. If the changes exceed it, a full snapshot is sent, which needs no extra disk space on the sender. */
     void limitFile(final long bytesMax) {
         fileBytesMax = bytesMax;
     }
@@ -120,7 +113,7 @@ final class IncrementPreparer {
         return step == Step.IDLE && ready == null;
     }
 
-    /** @return amount of work done. */
+    /** Performs one step, and returns the amount of work done. */
     int doWork(final long nowNs) {
         if (step == Step.IDLE) {
             return 0;
@@ -160,7 +153,7 @@ final class IncrementPreparer {
         return 1;
     }
 
-    /** The member says what it has. */
+    /** Handles the peer's reply, which gives the index of its newest snapshot. */
     void onBase(final TransferMessage message, final long nowNs) {
         if (step != Step.ASKING || message.from != peer || message.transferId != transferId) {
             return;
@@ -247,28 +240,28 @@ final class IncrementPreparer {
         close();
     }
 
-    /** @return what is to be sent to {@link #peer()} now, or null; the caller's from then on. */
+    /** Returns the finished incremental snapshot for {@link #peer()}, or null if none is ready. The caller takes ownership. */
     TransferSource takeReady() {
         final TransferSource source = ready;
         ready = null;
         return source;
     }
 
-    /** @return for whom. */
+    /** Returns the id of the peer for which the incremental snapshot is being prepared. */
     int peer() {
         return peer;
     }
 
     /**
-     * A transfer ended. What spoke for the whole is looked at again the next time, since the member may have a snapshot then, or be back at all; but
-     * an increment that was refused is not tried again before the whole has come through.
+     * Records the end of a transfer. The next one tries an incremental snapshot again, because the peer may have a snapshot or be reachable by then.
+     * After a rejection, however, only full snapshots are sent until one succeeds.
      */
     void ended(final int member, final boolean isDone, final boolean isRefusedIncrement) {
         refused[member] = !isDone && (refused[member] || isRefusedIncrement);
         wholeNext[member] = false;
     }
 
-    /** @return lowest entry of the log that is needed behind what is being written. */
+    /** Returns the first log index that the peer will need after the snapshot being prepared, or {@link Long#MAX_VALUE} if there is none. */
     long logNeededFrom() {
         final long written = writer == null ? Long.MAX_VALUE : writer.index() + 1;
         return ready == null ? written : Math.min(written, ready.index() + 1);
@@ -293,7 +286,7 @@ final class IncrementPreparer {
         step = Step.IDLE;
     }
 
-    /** What was captured is not needed. */
+    /** Releases a captured state that is no longer needed, and resets the handover. */
     static void release(final SnapshotHandover handover) {
         if (handover.isCaptured()) {
             handover.pin().release();

@@ -8,9 +8,9 @@ import io.cairn.wal.WriteAheadLog;
 
 import java.util.function.LongSupplier;
 
-/** Tells the Syncer how much of the log the snapshots cover, whenever a snapshot, a compaction or a transfer changes that. Snapshotter. */
+/** Tells the Syncer how far the log may be compacted, whenever a snapshot, a compaction or a transfer changes that. Runs on the Snapshotter. */
 final class LogRelease {
-    /** An idle store, or one on a short volume, gives up its trailing log only for this much disk. */
+    /** A node that is idle or short of space deletes its trailing log only if that frees at least this much. */
     private static final long TRIMMED_BYTES_MIN = 16 << 20;
 
     private final EffectiveConfiguration configuration;
@@ -25,7 +25,7 @@ final class LogRelease {
     private long releasableIndex;
     private long keptIndex = Long.MAX_VALUE;
 
-    /** @param neededFrom first entry that a member needs after the snapshot that it is being sent. */
+    /** @param neededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
     LogRelease(
         final EffectiveConfiguration configuration,
         final WriteAheadLog log,
@@ -41,9 +41,10 @@ final class LogRelease {
     }
 
     /**
-     * Has the log end an oversized last segment, so that the compaction's snapshot covers all of it, and gives up the default trailing log.
+     * Prepares the log for a requested compaction. An oversized active segment is rolled, so that the next snapshot covers all of it, and the default
+     * trailing log is no longer kept.
      *
-     * @return true once the snapshot may be taken; call again until then.
+     * @return true once the snapshot may be taken. Call it again until then.
      */
     boolean beginCompaction() {
         isCompacting = true;
@@ -56,20 +57,24 @@ final class LogRelease {
         log.allocator().shrink(false);
     }
 
-    /** The entries from this one on stay until it is called again. */
+    /** Prevents compaction of the entries from {@code index} on, until the next call. */
     void keepFrom(final long index) {
         keptIndex = index;
     }
 
-    /** Cheap where nothing has changed. Not while a received snapshot is ahead of the log. */
+    /**
+     * Requests log compaction as far as the snapshots allow, which is cheap if nothing has changed. Must not be called while a received snapshot is
+     * ahead of the log.
+     */
     void request() {
         request(store.newestIndex());
     }
 
     /**
-     * The trailing log that a snapshot will release goes when it begins, because the disk use peaks before its end. What recovery needs stays.
+     * Requests log compaction, keeping what recovery needs. The trailing log is measured from a snapshot as soon as it starts, because disk usage
+     * peaks before the snapshot ends.
      *
-     * @param snapshotIndex of the newest snapshot, or of the one that is being written.
+     * @param snapshotIndex the index of the snapshot being written, or else of the newest one.
      */
     void request(final long snapshotIndex) {
         if (store.releasableIndex() != coveredIndex || snapshotIndex != newestIndex) {
@@ -86,7 +91,7 @@ final class LogRelease {
         }
     }
 
-    /** @return the first entry that recovery, a follower or an open cursor needs; 0 if the trailing log stays. */
+    /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */
     private long indexWithoutTrailing() {
         if (isTrailingExplicit || coveredIndex == 0 || !isCompacting && !log.allocator().isTrimming()) {
             return 0;
@@ -95,7 +100,7 @@ final class LogRelease {
         return isCompacting || log.sizeBytesBefore(index) >= TRIMMED_BYTES_MIN ? index : 0;
     }
 
-    /** Whether the Syncer has done all that was requested. */
+    /** Returns true if the Syncer has completed all requested log compaction. */
     boolean isDone() {
         return syncer.releasedBelow() >= syncer.releaseBelow();
     }

@@ -8,7 +8,8 @@ import io.cairn.snapshot.plan.Reason;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The compactions that the {@link Planner} asks for. The store takes their steps; one that a user requests goes first. Owner: the Snapshotter.
+ * Starts and stops the compactions that the {@link Planner} asks for; the store performs their steps. A compaction requested by a user takes
+ * precedence. Runs on the Snapshotter.
  */
 final class PlannedCompaction {
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(5);
@@ -18,7 +19,7 @@ final class PlannedCompaction {
 
     private boolean isRunning;
     private long index;
-    /** Another compaction up to this index would find nothing to do. */
+    /** The index of the last completed compaction. Compacting again at this index would have no effect. */
     private long completedIndex;
     private long failuresBefore;
     private boolean wasFallbackDropped;
@@ -31,7 +32,7 @@ final class PlannedCompaction {
         this.statistics = statistics;
     }
 
-    /** Ends the compaction if it is complete, has failed or is no longer needed, and tells the planner. */
+    /** Ends the compaction if it has completed, failed or is no longer wanted, and records its state in the planner's measurements. */
     void measure(final long nowNs, final Measurements now, final boolean isWanted, final boolean isRequestRunning) {
         if (isRunning && !isRequestRunning && !store.upkeep().isRewriting()) {
             hasFailed = store.damage().failedMergeCount() != failuresBefore;
@@ -45,16 +46,16 @@ final class PlannedCompaction {
             }
         }
         isRunning &= !isRequestRunning;
-        // The same chain needs another cycle once a fallback is kept again.
+        // If the fallback has been dropped or re-enabled, the same chain needs another compaction.
         completedIndex = now.isFallbackDropped == wasFallbackDropped ? completedIndex : 0;
         wasFallbackDropped = now.isFallbackDropped;
-        // New snapshots use up the room for the next attempt, so that does not wait for them.
+        // Retry after a delay, or as soon as there is a new snapshot, because further snapshots would use up the space for the retry.
         hasFailed &= nowNs - failedNs < RETRY_NS && store.newestIndex() == failedIndex;
         now.isCompacting = isRunning || isRequestRunning;
         now.isCompactionBarred = isRequestRunning || hasFailed || !isRunning && store.newestIndex() == completedIndex;
     }
 
-    /** Begins one, unless it runs already. @return the amount of work done. */
+    /** Starts a compaction unless one is running, and returns the amount of work done. */
     int begin(final Reason reason) {
         if (isRunning) {
             return 0;

@@ -25,15 +25,15 @@ import io.cairn.wal.io.StorageFile;
 import org.agrona.concurrent.EpochClock;
 
 /**
- * Turns a snapshot or an increment of another member into this member's state. It is restored beside the state in use, and then handed to the
- * Sequencer and the Applier ({@link InstallHandover}). One that cannot be restored changes nothing; the crash argument is {@code InstallIntent}'s.
+ * Installs a full or incremental snapshot received from a peer. The snapshot is restored into a second state, which is then handed to the Sequencer
+ * and the Applier ({@link InstallHandover}). A failed restore leaves the live state unchanged. See {@code InstallIntent} for crash safety.
  *
- * <p>Owner: the Snapshotter, which writes no snapshot of its own while this {@link #isActive()}.
+ * <p>Runs on the Snapshotter, which writes no snapshot of its own while {@link #isActive()} is true.
  */
 final class ReceivedSnapshots implements SnapshotReceiver.Host {
-    /** What an installation needs of the Snapshotter's other duties. */
+    /** Callbacks through which an installation coordinates with the Snapshotter's other work. */
     interface Owner {
-        /** @return false while a snapshot is being written or the state is being rebuilt. */
+        /** Returns false while a snapshot is being written or the state is being rebuilt. */
         boolean isIdle();
 
         long term();
@@ -42,12 +42,12 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
 
         void syncOutcomes();
 
-        /** The set of snapshot files has changed, or is about to. */
+        /** Called when a received snapshot has changed the snapshot files, or is about to. */
         void onArrived();
 
         void onStateReplaced(NodeState next, long nowNs);
 
-        /** The snapshot is in use, or was not needed. */
+        /** Called once the received snapshot has become the live state, or has turned out to be unnecessary. */
         void onInstalled();
 
         void onInstallFailed(SnapshotException cause);
@@ -65,7 +65,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     private final boolean isIncremental;
     private final long transferBytesPerSecond;
     private IncrementAssembly assembly;
-    /** The transfer that asked last what an increment could be built on. */
+    /** The id of the transfer for which a fresh base snapshot was last requested. */
     private long baseAskedBy;
     private boolean isInstalling;
     private boolean isInstallingIncrement;
@@ -95,7 +95,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         return assembly != null || isInstalling;
     }
 
-    /** One step, while {@link #isActive()}. */
+    /** Advances the installation by one step. Call it only while {@link #isActive()}. */
     int doWork(final long nowNs, final Pacer pause) {
         if (isInstalling) {
             return awaitInstallation(nowNs);
@@ -104,8 +104,10 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     }
 
     /**
-     * What an increment could be built on: the newest snapshot here. One is written first, once for each time that somebody asks, where the state
-     * has come further, so that no more than what is missing is sent.
+     * Answers a sender that asks for the base of an incremental snapshot. If the state is ahead of the newest snapshot, a new one is written first,
+     * once per transfer, to minimize what must be sent.
+     *
+     * @return the newest snapshot's index, 0 if there is none, or -1 if the sender should ask again later.
      */
     long incrementBase(final TransferMessage question) {
         if (!mayPublish()) {
@@ -137,7 +139,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     @Override
     public void beforePublish(final SnapshotManifest manifest) {
         owner.syncOutcomes();
-        // The intent of a newer snapshot from an earlier, interrupted transfer must stay.
+        // Do not overwrite the install intent of a newer snapshot from an earlier, interrupted transfer.
         if (manifest.index() >= store.newestIndex()) {
             storage.intendInstallation(manifest.index(), manifest.term());
         }
@@ -150,7 +152,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
             installs.offer(storage.restore(manifest));
             isInstalling = true;
         } catch (final RuntimeException ex) {
-            // The intent stays: what was published may be whole, or what it is built on, and the next start finds it.
+            // Keep the install intent, because the published snapshot or its base may be intact, and the next start would then restore it.
             owner.onInstallFailed(new SnapshotException("the snapshot " + manifest.name() + " cannot be installed: " + ex.getMessage(), ex));
         }
     }
@@ -182,11 +184,11 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         }
     }
 
-    /** The state in use and what is on disk are as they were. */
+    /** Abandons an incremental snapshot, leaving the live state unchanged. */
     private void incrementFailed(final RuntimeException cause) {
         dropAssembly();
         isInstallingIncrement = false;
-        // The intent stays, here as well: it may be of a chain that broke off before.
+        // Keep the install intent, because it may belong to an earlier, interrupted transfer.
         owner.onInstallFailed(new SnapshotException("an incremental snapshot cannot be installed: " + cause.getMessage(), cause));
     }
 
@@ -202,7 +204,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         }
         final NodeState next = installs.next();
         if (WriteAheadLog.index(storage.log().durablePosition()) < next.index()) {
-            // The log holds what the snapshot includes, but would not after a power loss: until it does, a start must know about the installation.
+            // The log contains the snapshot's last entry, but not durably. Keep the install intent until an fsync has made it durable.
             syncerRequests.requestForce(next.index());
             return 0;
         }
@@ -222,7 +224,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         try {
             storage.installationDone();
         } catch (final StorageException ex) {
-            // An intent changes nothing while the log holds the newest snapshot, and the next start removes it.
+            // A leftover install intent is harmless while the log contains the newest snapshot's last entry, and the next start deletes it.
             statistics.onError(ex);
         }
         owner.onInstalled();
@@ -236,7 +238,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         }
     }
 
-    /** When no agent runs any more: closes the state that is not in use. */
+    /** Closes whichever state of an unfinished installation is not live. Call it after all agents have stopped. */
     void abandon() {
         final long progress = installs.state();
         if (progress == InstallHandover.SWAPPED || progress == InstallHandover.INSTALLED) {

@@ -6,19 +6,19 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.snapshot.SnapshotManifest;
 
 /**
- * Estimates how long a restart would replay: the time that the entries took to apply, plus what a new process pays on top, which is reading the
- * log and reading each changed page once. Half the time of those reads may overlap with applying, which waits for the same pages.
+ * Estimates how long a restart would take to replay the log. The estimate is the time that the entries originally took to apply, plus the time to
+ * read the log and to read each changed page once. Half of the page read time is assumed to overlap with applying.
  *
- * <p>Owner: the Snapshotter, except where a method says otherwise.
+ * <p>Runs on the Snapshotter, unless a method allows any thread.
  */
 final class ReplayEstimate {
     private static final long NS_PER_LOG_BYTE = 2;
-    /** A start may find no page in the system's cache. It then reads from the device all pages in file order, or those that it needs. */
+    /** The cost per page with a cold OS page cache: when warming reads all pages in file order, and when a miss reads a single page. */
     private static final long NS_PER_WARMED_PAGE = 8_000;
     private static final long NS_PER_MISSED_PAGE = 24_000;
-    /** A larger state is not warmed during a short replay, whose own reads would wait behind pages that it does not need. */
+    /** A state with more pages is not warmed during a short replay, because the replay's reads would queue behind pages that it does not need. */
     private static final long WARMED_PAGES_MAX = 256 << 10;
-    /** A batch is assumed to touch another page for each this many bytes. */
+    /** A batch is assumed to dirty one page per this many bytes of log. */
     private static final long LOG_BYTES_PER_PAGE = 512;
 
     private final NodeStorage storage;
@@ -29,7 +29,7 @@ final class ReplayEstimate {
     private volatile Mark covered;
     private Mark frozen;
 
-    /** How far the Applier was at some moment. */
+    /** The Applier's progress counters at one point in time. */
     private record Mark(long index, long logBytes, long applyTimeNs, long livePages, long changedBytes) {
     }
 
@@ -41,17 +41,20 @@ final class ReplayEstimate {
         onRestored();
     }
 
-    /** About how many pages a stretch of the log changes, if none is changed twice. */
+    /** Estimates how many pages a range of the log dirties, assuming that no page is changed twice. */
     private static long touchedPages(final long entries, final long logBytes) {
         return Math.max(entries, logBytes / LOG_BYTES_PER_PAGE);
     }
 
-    /** Whether the log of an earlier run is being replayed. */
+    /** Returns true while the node is replaying its log after a restart. */
     boolean isStarting() {
         return positions.applied.get() < Math.min(lastIndexAtStart, positions.committed.get());
     }
 
-    /** Whether reading all pages ahead helps. During a replay that extrapolates from the entries so far. */
+    /**
+     * Returns true if the cache should be warmed. While a large state is replaying, that requires the replay to touch more than half of the pages,
+     * extrapolated from the entries so far.
+     */
     boolean isWorthWarming() {
         if (!isStarting() || counts.livePages.get() <= WARMED_PAGES_MAX) {
             return true;
@@ -61,22 +64,25 @@ final class ReplayEstimate {
         return touchedPages(entries, entries * bytesPerEntry) > counts.livePages.get() / 2;
     }
 
-    /** Log since the newest snapshot. Any thread. */
+    /** Returns the bytes of log applied since the newest snapshot. Any thread may call this. */
     long logBytes() {
         return positions.appliedBytes.get() - covered.logBytes;
     }
 
-    /** Pages that the newest snapshot does not hold. Any thread. */
+    /** Returns the size of the pages that are in no snapshot yet. Any thread may call this. */
     long dirtyBytes() {
         return storage.cache().dirtyBytes();
     }
 
-    /** How long a restart would replay now. Any thread. */
+    /** Returns the estimated replay time if the node restarted now. Any thread may call this. */
     long replayNs() {
         return replayNs(covered, dirtyBytes());
     }
 
-    /** The same three values for the snapshot in progress, as if it were published. */
+    /**
+     * Like {@link #logBytes()}, but as if the snapshot in progress were already published. The two methods below do the same for dirty bytes and
+     * replay time.
+     */
     long nextLogBytes() {
         return Math.max(0, positions.appliedBytes.get() - frozen.logBytes);
     }
@@ -89,7 +95,7 @@ final class ReplayEstimate {
         return replayNs(frozen, nextDirtyBytes());
     }
 
-    /** The state was frozen for a snapshot when this much log had been applied. */
+    /** Records the log position at which the state was captured for a snapshot. */
     void onFrozen(final long index, final long logBytes) {
         frozen = mark(index, logBytes, counts.livePages.get());
     }
@@ -98,7 +104,7 @@ final class ReplayEstimate {
         covered = frozen;
     }
 
-    /** The state is that of a snapshot. */
+    /** Resets the estimate after the state has been restored from a snapshot. */
     void onRestored() {
         final SnapshotManifest manifest = storage.state().manifest();
         covered = mark(positions.applied.get(), positions.appliedBytes.get(), manifest == null ? 0 : manifest.pages().livePages());
@@ -117,7 +123,7 @@ final class ReplayEstimate {
         return storage.state().tables().arena().pageSize();
     }
 
-    /** New pages need no read. */
+    /** Estimates the time to replay from a mark. Newly allocated pages are excluded, because they need no read. */
     private long replayNs(final Mark mark, final long dirtyBytes) {
         final long logBytes = Math.max(0, positions.appliedBytes.get() - mark.logBytes);
         final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - mark.livePages));

@@ -16,11 +16,11 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Reads everything that is durable over and over, a slice at a time, and reports what has rotted while there is still a second copy to
- * recover from: payloads and chains of the log, then every byte of the snapshots. A damaged snapshot is set aside, so that nothing is built
- * on it and the log is not released on its account; whatever was damaged, a new snapshot is due.
+ * Periodically verifies all durable data, a slice at a time, to detect corruption while a second copy still exists. It checks the log's payload and
+ * chain checksums first, then every byte of the snapshots. A damaged snapshot is quarantined, so that it is neither used as a base nor relied on for
+ * log compaction. Damage that the scrubber reports triggers a new snapshot.
  *
- * <p>Owner: the Snapshotter, between snapshots.
+ * <p>Runs on the Snapshotter, between snapshots.
  */
 final class Scrubber {
     private static final int RECORDS_PER_SLICE = 4096;
@@ -42,12 +42,8 @@ final class Scrubber {
     private boolean damaged;
 
     /**
-     * @param log        to read.
-     * @param snapshots  to read behind it.
-     * @param statistics hear of what is damaged.
-     * @param intervalNs from the end of one round to the next one's begin; 0 for never.
-     * @param isMember   true where others can repair the log.
-     * @param nowNs      monotonic time.
+     * @param intervalNs the pause between the end of one pass and the start of the next, or 0 to disable scrubbing.
+     * @param isMember true in a cluster, where damaged log entries can be fetched from peers.
      */
     Scrubber(
         final WriteAheadLog log,
@@ -125,7 +121,7 @@ final class Scrubber {
         endLog();
     }
 
-    /** What is damaged in a member's log is repaired from the others: go on behind it, once it is known how far it reaches. */
+    /** Skips a damaged range of a member's log once its extent is known. The range is repaired from peers. */
     private void passFaulty() {
         if (!cursor.isFaulty()) {
             endLog();
@@ -161,9 +157,10 @@ final class Scrubber {
     }
 
     /**
-     * Reads every byte of a snapshot; one that is damaged is set aside, and said to be. The Snapshotter, while it writes none.
+     * Verifies every byte of a snapshot, and quarantines and reports it if it is damaged. The Snapshotter calls this only while it is not writing a
+     * snapshot.
      *
-     * @return true when another one is due.
+     * @return true if the snapshot was damaged, so that a new one is needed.
      */
     static boolean isDamaged(final SnapshotStore snapshots, final SnapshotManifest manifest, final EngineStatistics statistics) {
         try {
@@ -180,14 +177,14 @@ final class Scrubber {
         statistics.onDamage(new IllegalStateException("snapshot damaged: " + finding + "; it was set aside, a new one is being taken"));
     }
 
-    /** The log may be about to begin anew: nothing of it is held. */
+    /** Abandons the current pass and releases the log cursor, because a snapshot installation may reset the log. */
     void restart() {
         cursor.release();
         names.clear();
         phase = Phase.RESTING;
     }
 
-    /** @return true once after damage was found. */
+    /** Returns true if damage was found since the last call. */
     boolean takeDamaged() {
         final boolean taken = damaged;
         damaged = false;

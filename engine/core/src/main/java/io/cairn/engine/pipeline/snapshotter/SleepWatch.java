@@ -11,13 +11,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long this machine has slept: its monotonic clock sleeps with it, while the system's uptime goes on. What was put for an hour is not to be there
- * after a night. Looks once a second, and allocates nothing then.
- *
- * <p>Owner: the Snapshotter.
+ * Measures how long the machine has been suspended, so that a time to live also elapses during a suspend. The monotonic clock stops then, but the
+ * system uptime does not. The uptime is read once a second, without allocating. Runs on the Snapshotter.
  */
 final class SleepWatch implements AutoCloseable {
-    /** Seconds since the boot, sleep included, with two digits behind the point. */
+    /** Holds the seconds since boot, including time suspended, with two decimal places. */
     static final Path UPTIME = Path.of("/proc/uptime");
 
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -32,8 +30,8 @@ final class SleepWatch implements AutoCloseable {
     private boolean isStarted;
 
     /**
-     * @param path  of the uptime; where it cannot be read, no sleep is noticed.
-     * @param slept takes the nanoseconds slept since now.
+     * @param path the uptime file. If it cannot be read, suspends go undetected.
+     * @param slept receives the total nanoseconds spent suspended from now on.
      */
     SleepWatch(final Path path, final Position slept) {
         this.slept = slept;
@@ -44,7 +42,7 @@ final class SleepWatch implements AutoCloseable {
         }
     }
 
-    /** Look, where it is time to. */
+    /** Reads the uptime if a second has passed, and publishes any newly detected suspend time. */
     void doWork(final long nowNs) {
         if (uptime == null || isStarted && nowNs - nextNs < 0) {
             return;

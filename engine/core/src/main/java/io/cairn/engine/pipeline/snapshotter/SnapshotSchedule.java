@@ -24,9 +24,8 @@ import io.cairn.snapshot.plan.SnapshotHistory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Feeds the {@link Planner} in every cycle, and passes its limits on to the store, the log, the Applier and the Sequencer.
- *
- * <p>Owner: the Snapshotter, except where a method says otherwise.
+ * Collects the {@link Planner}'s measurements in every duty cycle and computes the plan, which {@link SnapshotterAgent} carries out. Runs on the
+ * Snapshotter, unless a method allows any thread.
  */
 final class SnapshotSchedule {
     private static final long UNIT_BYTES = 4 << 20;
@@ -34,12 +33,12 @@ final class SnapshotSchedule {
     /** A node that logs less than this during {@code snapshot.trigger.idle} is idle. */
     private static final long IDLE_LOG_BYTES_MAX = 64 << 10;
     private static final long BACKOFF_MIN_NS = TimeUnit.SECONDS.toNanos(1);
-    /** Also how long a member may stay unready after its snapshot disk works again. */
+    /** The longest backoff after failed snapshots. It also bounds how long a member stays unready after its snapshot disk recovers. */
     private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
 
     final SnapshotHistory history;
     final ReplayEstimate replay;
-    /** The caller fills in what only it knows, before {@link #plan}. */
+    /** The planner's input. The agent sets the fields that only it knows before calling {@link #plan}. */
     final Measurements now = new Measurements();
     /** The applied log bytes at the last {@link #plan}. The write limits of the plan are relative to this position. */
     long logBytes;
@@ -58,7 +57,7 @@ final class SnapshotSchedule {
     private long activeLogBytes;
     private long measuredBytes = -1;
     private long measuredIndex = -1;
-    /** The newest snapshot, or the one that was the newest when the compaction began. */
+    /** The snapshot that will become the fallback: the newest one, or the one that was newest when the running compaction started. */
     private SnapshotManifest nextFallback;
     private boolean wasCompacting;
     private boolean wasFallbackDropped;
@@ -106,9 +105,10 @@ final class SnapshotSchedule {
     }
 
     /**
-     * @param snapshotIndex that a snapshot would have now.
-     * @param writer        of the snapshot in progress, once it has begun to write; else null.
-     * @return valid until the next call.
+     * Updates the measurements and returns the plan, which is valid until the next call.
+     *
+     * @param snapshotIndex the index that a snapshot would have if it started now.
+     * @param writer the writer of the snapshot in progress, or null.
      */
     Plan plan(final long nowNs, final long snapshotIndex, final SnapshotWriter writer) {
         logBytes = positions.appliedBytes.get();
@@ -151,7 +151,7 @@ final class SnapshotSchedule {
         now.liveStoredBytes = store.liveStoredBytes();
         final long stateBytes = counts.livePages.get() * storage.state().tables().arena().pageSize();
         now.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, now.liveBytes - stateBytes);
-        // These walk the chains, so they are computed only when the snapshots have changed.
+        // These values require walking the chains, so they are recomputed only when the snapshots or the planner's mode have changed.
         if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex ||
             now.isCompacting != wasCompacting || now.isFallbackDropped != wasFallbackDropped || plan.isShortOfSpace != wasShortOfSpace) {
             wasShortOfSpace = plan.isShortOfSpace;
@@ -171,7 +171,10 @@ final class SnapshotSchedule {
         }
     }
 
-    /** A compaction takes two cycles. The first frees only the old fallback, which is smaller than the second if the state has grown. */
+    /**
+     * Returns the free space that a compaction needs for its two cleaning cycles. The first frees only the old fallback, which may be smaller than
+     * what the second writes if the state has grown.
+     */
     private long cycleRoomBytes() {
         final long liveBytes = now.liveStoredBytes;
         nextFallback = now.isCompacting ? nextFallback : store.newest().orElse(null);
@@ -179,12 +182,12 @@ final class SnapshotSchedule {
         return leftBytes <= liveBytes ? leftBytes : leftBytes - Math.min(liveBytes, volume.freedBytes(nextFallback));
     }
 
-    /** Any thread. */
+    /** Returns true if enough has changed since the newest snapshot to justify another. Any thread may call this. */
     boolean isWorthASnapshot() {
         return Planner.isWorthASnapshot(limits.unitBytes(), replay.logBytes(), replay.dirtyBytes());
     }
 
-    /** The state in use is that of a snapshot now, or blank. */
+    /** Resets the triggers after the live state has been replaced by a restored or empty one. */
     void onRestored(final NodeState state, final long nowNs) {
         history.restored(state.index(), positions.appliedBytes.get(), state.manifest() == null ? 0 : store.chainBytes(state.manifest()), nowNs);
         replay.onRestored();

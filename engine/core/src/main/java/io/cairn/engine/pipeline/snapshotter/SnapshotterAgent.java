@@ -51,13 +51,13 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
- * Carries out the {@link Plan}: has the Applier freeze the state, writes the snapshot in the background, and has the log compacted.
+ * Carries out the {@link Plan}: asks the Applier to capture the state, writes the snapshot in the background, and asks the Syncer to compact the log.
  *
- * <p>Crash argument: a snapshot is begun only for an index that is durable here (it is fsynced first, at every durability level), so a crash
- * never leaves a snapshot ahead of its log; it becomes visible by one rename; and the log is compacted only afterwards, up to the index
- * that the store no longer needs. A crash between the two leaves more log than needed, which the next start compacts.
+ * <p>Crash safety: the log is fsynced up to the snapshot's index before writing starts, at every durability level, so a snapshot is never ahead of
+ * its log. A single rename publishes the snapshot. Only then is the log compacted, up to the index that the store no longer needs. A crash between
+ * these two steps leaves extra log, which the next start compacts.
  *
- * <p>A failed snapshot does not stop the node: the log is kept, the error is counted, and it is tried again after a backoff.
+ * <p>A failed snapshot does not stop the node. The log is kept, the error is counted, and the snapshot is retried after a backoff.
  */
 public final class SnapshotterAgent implements Agent {
     private enum State {
@@ -68,14 +68,14 @@ public final class SnapshotterAgent implements Agent {
     /** A received snapshot is verified and restored at this multiple of the transfer rate, which leaves CPU for the log and other members. */
     private static final int INSTALL_RATE_FACTOR = 4;
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    /** While the log grows and nothing is due: each wake-up takes a core from the agents that commands pass. */
+    /** The park time while the log is growing but nothing is due. Each wake-up takes a core away from the agents on the write path. */
     private static final long PARK_LOADED_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long PARK_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(125);
 
     private final SnapshotStore store;
     private final SnapshotHistory history;
     private final SnapshotHandover handover;
-    /** For what is sent to other members. */
+    /** Captures the state for incremental snapshots that are sent to peers. */
     private final SnapshotHandover incrementHandover;
     private final SyncerRequests syncerRequests;
     private final WriteAheadLog log;
@@ -84,7 +84,9 @@ public final class SnapshotterAgent implements Agent {
     private final EngineFailure failure;
     private final boolean isIncremental;
     private final boolean hasCustomMachine;
-    /** Not where commits wait for the same disk, nor where the user or a profile chose a rate. */
+    /**
+     * True if a snapshot may exceed its rate limit to save memory. False if commits wait for fsyncs, or if the user or a profile has set the rate.
+     */
     private final boolean exceedsRateToSaveMemory;
     private final Wakeup applierWakeup;
     private final EpochClock epochClock;
@@ -104,12 +106,12 @@ public final class SnapshotterAgent implements Agent {
     private final Wakeup wakeup = new Wakeup(true);
     private final SnapshotDemands demands = new SnapshotDemands();
 
-    /** Null where this member is the only one. */
+    /** Null on a single node. */
     private final Transfers transfers;
     private final TransferMailbox transferMailbox = new TransferMailbox();
     private final ReceivedSnapshots received;
 
-    /** Null where time is not the machine's. */
+    /** Null unless the node runs on the system clock. */
     private final SleepWatch sleepWatch;
 
     private final Span span = new Span(Operation.SNAPSHOT);
@@ -122,21 +124,17 @@ public final class SnapshotterAgent implements Agent {
     private long begunNs;
     private int formatVersionMax;
     private long nextTidyNs;
-    /** Entries between state and log are missing here. */
+    /** True while the log does not continue the state, so that a snapshot from a peer is needed. */
     private volatile boolean isIncomplete;
     private volatile boolean isClosing;
     private volatile boolean isStopping;
     private volatile boolean closed;
 
     /**
-     * @param settings  of the node.
-     * @param storage   of the node.
-     * @param transport towards the other members; null where there are none.
-     * @param selfId    of this member.
-     * @param positions of the agents.
-     * @param syncer    forces the log, and releases it.
-     * @param applier   freezes the state, and exchanges it.
-     * @param reports   take what is written, sent and installed, and what fails.
+     * @param transport the connection to the other members, or null on a single node.
+     * @param syncer takes requests to fsync and compact the log.
+     * @param applier takes requests to capture and replace the state.
+     * @param reports receives counters, events and failures.
      */
     public SnapshotterAgent(
         final NodeSettings settings,
@@ -203,15 +201,13 @@ public final class SnapshotterAgent implements Agent {
         }
     }
 
-    /** @return where the Sequencer says who needs a snapshot. */
+    /** Returns the mailbox through which the Sequencer reports which peers need a snapshot. */
     public TransferMailbox transferMailbox() {
         return transferMailbox;
     }
 
     /**
-     * Any thread: ask for a snapshot now.
-     *
-     * @return completes with what is published, or with why it failed.
+     * Requests a snapshot now. The future completes with the published manifest, or exceptionally if the snapshot fails. Any thread may call this.
      */
     public CompletableFuture<SnapshotManifest> demand() {
         final CompletableFuture<SnapshotManifest> future = demands.add();
@@ -223,9 +219,8 @@ public final class SnapshotterAgent implements Agent {
     }
 
     /**
-     * Any thread: ask for a compaction.
-     *
-     * @return completes when the disk is given back, or with why it failed.
+     * Requests a compaction. The future completes once the disk space has been freed, or exceptionally if the compaction fails. Any thread may call
+     * this.
      */
     public CompletableFuture<CompactionStatus> compact() {
         final CompletableFuture<CompactionStatus> future = compaction.request();
@@ -236,29 +231,26 @@ public final class SnapshotterAgent implements Agent {
         return future;
     }
 
-    /** @return progress of the compaction that runs, or the result of the last one. Any thread. */
+    /** Returns the progress of the running compaction, or the result of the last one. Any thread may call this. */
     public CompactionStatus compactionStatus() {
         return compaction.status();
     }
 
-    /** @return how long a restart would replay now. Any thread. */
+    /** Returns the estimated log replay time if the node restarted now. Any thread may call this. */
     public long expectedReplayNs() {
         return schedule.replay.replayNs();
     }
 
     /**
-     * Any thread. A custom machine may start again with other code, so it is left nothing to replay.
-     *
-     * @return whether a close should take a last snapshot.
+     * Returns true if the node should take a final snapshot when it closes. A custom state machine gets one after any change, because it may restart
+     * with different code and should have nothing to replay. Any thread may call this.
      */
     public boolean isWorthASnapshot() {
         return !isIncomplete && (hasCustomMachine ? positions.applied.get() > store.newestIndex() : schedule.isWorthASnapshot());
     }
 
     /**
-     * Any thread: the engine is closing. Compactions stop, and snapshots are written at full speed.
-     *
-     * @return as {@link #demand()}.
+     * Like {@link #demand()}, for the final snapshot of a closing engine. Compactions stop, and the rate limit is lifted. Any thread may call this.
      */
     public CompletableFuture<SnapshotManifest> demandLast() {
         isClosing = true;
@@ -268,12 +260,12 @@ public final class SnapshotterAgent implements Agent {
         return demand();
     }
 
-    /** @return what ends a park of this agent's thread. */
+    /** Returns the signal that unparks this agent's thread. */
     public Wakeup wakeup() {
         return wakeup;
     }
 
-    /** @return how long this agent's thread may park after a cycle without work. */
+    /** Returns how long this agent's thread may park after a duty cycle without work. */
     public long parkNs() {
         final boolean isBusy = state != State.IDLE || received.isActive() || isIncomplete || hasTransferred ||
             transfers != null && transfers.isActive() ||
@@ -299,7 +291,7 @@ public final class SnapshotterAgent implements Agent {
         hasTransferred |= work > 0;
         compaction.updateStatus();
         replan(nowNs);
-        // Retention waits for a snapshot that is being received, but files that it has removed already need not.
+        // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
         final boolean mayRelease = (isReceiving() || received.isActive()) && pause.allows(nowNs);
         final int released = mayRelease ? pause.charge(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
         return work + released + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
@@ -353,7 +345,8 @@ public final class SnapshotterAgent implements Agent {
 
     private void takeDemands() {
         demands.accept();
-        // A demand is forgotten if there is nothing to write, as while a received snapshot is ahead of the state; who asked still waits.
+        // Renew the request while callers are waiting. The history drops it if there is nothing to write, for example while a received snapshot is
+        // ahead of the state.
         if (transfers != null && transfers.takeSnapshotWanted() || demands.isWaiting()) {
             history.demand();
         }
@@ -416,7 +409,7 @@ public final class SnapshotterAgent implements Agent {
 
     private void begin(final long nowNs) {
         if (!isReceiving()) {
-            // Where one snapshot is due after the other, there is no other time for it.
+            // Run retention now, because back-to-back snapshots leave no other time for it.
             store.removeExpendable();
         }
         history.begun();
@@ -424,7 +417,8 @@ public final class SnapshotterAgent implements Agent {
         begunNs = nowNs;
         reason = plan.reason;
         span.begin();
-        // The state records a level only once it is committed, and the snapshot is of this state or a later one.
+        // This format is safe for all members: the state records a feature level only once it is committed, and the snapshot captures this state or a
+        // later one.
         formatVersionMax = FeatureLevel.snapshotFormat(positions.stateFeatureLevel.get());
         statistics.onSnapshotBegun(plan.reason);
         hooks.onSnapshotBegun(plan.reason);
@@ -433,12 +427,12 @@ public final class SnapshotterAgent implements Agent {
         state = State.CAPTURING;
     }
 
-    /** What a snapshot that is being received is built on must not be tidied away. */
+    /** Returns true while a snapshot is being received. Retention must pause then, or it could delete that snapshot's base. */
     private boolean isReceiving() {
         return transfers != null && transfers.receiver().isActive();
     }
 
-    /** Compaction and retention: while there is work, one slice after the other; while there is none, a look ten times a second. */
+    /** Runs compaction and retention continuously while they have work, and otherwise polls them every 100 ms and scrubs in between. */
     private int tidy(final long nowNs) {
         if (nowNs - nextTidyNs < 0) {
             final int scrubbed = scrubber.doWork(nowNs);
@@ -501,7 +495,7 @@ public final class SnapshotterAgent implements Agent {
             if (done.state() == SnapshotWriter.State.PUBLISHED) {
                 published(done.manifest().orElseThrow(), nanoClock.nanoTime());
             } else if (store.damage().damagedCount() != damagedBefore) {
-                // Cleaning has met damage, which was reported. The next snapshot does without those files, and serves whoever waits.
+                // Cleaning found damage, which has been reported. The next snapshot avoids those files and answers the waiting callers.
                 history.cancelled();
                 finish();
             } else {
@@ -550,7 +544,7 @@ public final class SnapshotterAgent implements Agent {
         state = State.IDLE;
     }
 
-    /** Any thread: this agent is to be stopped, and what it is reading is not to keep it. */
+    /** Stops throttling the reads of a snapshot installation, so that they do not delay shutdown. Any thread may call this. */
     public void hurry() {
         isStopping = true;
     }
@@ -577,7 +571,7 @@ public final class SnapshotterAgent implements Agent {
         }
     }
 
-    /** When no agent runs any more: what the Applier captured after this agent had ended is let go. */
+    /** Releases any state that the Applier captured after this agent had stopped. Call it after all agents have stopped. */
     public void abandon() {
         cache.abandon();
         IncrementPreparer.release(handover);
@@ -585,7 +579,10 @@ public final class SnapshotterAgent implements Agent {
         received.abandon();
     }
 
-    /** An agent that fails ends all others, this one too: whoever waits is to hear of that, and not of a close that nobody asked for. */
+    /**
+     * Builds the exception for pending requests. If another agent's failure stopped the engine, callers are told that cause rather than that it was
+     * closed.
+     */
     private SnapshotException endCause(final String what) {
         final Throwable fatal = failure.cause();
         return fatal == null ?

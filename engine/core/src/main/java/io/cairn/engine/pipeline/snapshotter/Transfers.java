@@ -31,20 +31,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 
 /**
- * The Snapshotter's part in sending and receiving snapshots: at most {@link #SENDERS_MAX} are sent at once, one is received at a time. Files are
- * read, written and forced here and nowhere else; the Sequencer only says who needs one and hears what became of it.
+ * Sends snapshots to peers and receives them, at most {@link #SENDERS_MAX} outgoing and one incoming at a time. All file I/O for transfers happens
+ * here. The Sequencer only reports which peers need a snapshot, and is notified of the outcome.
  *
- * <p>Owner: the Snapshotter's thread; the counts may be read by any.
+ * <p>Runs on the Snapshotter. Any thread may read the counters.
  */
 final class Transfers implements TransferOutlet {
     private static final int SENDERS_MAX = 2;
     private static final int POLL_LIMIT = 256;
     private static final long AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long REQUEST_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** The log behind a snapshot that was sent stays for so long, that the receiver may go on from it. */
+    /** How long the log after a sent snapshot is retained, so that the receiver can catch up from it. */
     private static final long LOG_KEPT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long CONNECTION_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
-    /** A receiver that refuses what is whole here has reasons of its own: it is not read for that again and again. */
+    /** How long a snapshot that was verified intact is not verified again, even if a receiver keeps rejecting it. */
     private static final long TRUSTED_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final TransferChannel channel;
@@ -86,16 +86,10 @@ final class Transfers implements TransferOutlet {
     private long nowNs;
 
     /**
-     * @param node      settings of this member.
-     * @param settings  of transfers.
-     * @param channel   towards the other members.
-     * @param storage   of this member.
-     * @param mailbox      says who is due, and hears what became of it.
-     * @param applier   freezes the state for an increment.
-     * @param positions of the agents.
-     * @param reports   take what was sent and received, and what fails.
-     * @param host      installs what is received.
-     * @param baseOf    on which entry an increment could be built, when somebody asks: 0 for none, below 0 while that is being found out.
+     * @param mailbox tells which peers need a snapshot, and receives the outcome of each transfer.
+     * @param applier captures the state for an incremental snapshot.
+     * @param host installs received snapshots.
+     * @param baseOf answers a sender's request for a base index: 0 if there is none, or negative if the answer is not ready yet.
      */
     Transfers(
         final NodeSettings node,
@@ -125,15 +119,14 @@ final class Transfers implements TransferOutlet {
             settings, node.configuration().bool(ConfigKeys.CLUSTER_SNAPSHOT_INCREMENTS), storage, files, this, mailbox, applier, statistics);
         nowNs = node.nanoClock().nanoTime();
         requestedNs = nowNs - REQUEST_NS;
-        // Two lives of a process must not give one number to two transfers.
+        // Derive transfer ids from the wall clock, so that a restarted process does not reuse them.
         transferCount = node.epochClock().time() << 16;
     }
 
     /**
-     * One slice.
+     * Performs one slice of work, and returns the amount done.
      *
-     * @param isIncomplete true while this member lacks entries between its state and its log: it then asks for a snapshot.
-     * @return amount of work done.
+     * @param isIncomplete true while this member lacks log entries after its state, in which case it requests a snapshot from a peer.
      */
     int doWork(final long now, final boolean isIncomplete) {
         nowNs = now;
@@ -159,7 +152,7 @@ final class Transfers implements TransferOutlet {
         return work;
     }
 
-    /** @return whether a transfer is in progress or wanted, so that messages must be polled often. */
+    /** Returns true if a transfer is running or due, so that messages must be polled frequently. */
     boolean isActive() {
         return sending != 0 || mailbox.due() != 0 || receiver.isActive();
     }
@@ -222,7 +215,7 @@ final class Transfers implements TransferOutlet {
         mailbox.ended(peer);
     }
 
-    /** What a receiver cannot use, or what cannot be read, may have rotted here: it is not to be sent for ever. */
+    /** Verifies a snapshot that a receiver rejected or that could not be read, so that a corrupt one is not resent forever. */
     private int examine() {
         boolean isDamaged = false;
         for (final SnapshotManifest manifest : doubtful.manifests()) {
@@ -235,7 +228,7 @@ final class Transfers implements TransferOutlet {
         return 1;
     }
 
-    /** Begin to send, unless it is under way, or there is nothing to send. */
+    /** Starts sending a snapshot to a peer, unless a transfer to it is running or no suitable snapshot exists. */
     private int send(final int peer, final long indexMin, final boolean onRequest) {
         if (senders[peer] != null || sending == SENDERS_MAX || nowNs - notBeforeNs[peer] < 0 && notBeforeNs[peer] != 0) {
             return 0;
@@ -279,7 +272,10 @@ final class Transfers implements TransferOutlet {
         send(request, none, 0, 0);
     }
 
-    /** Asks the leader, even one that a lost configuration added; without a leader, one member after the other. */
+    /**
+     * Requests a snapshot from the leader, even if the leader is not in this member's configuration. Without a known leader, it asks the peers in
+     * turn.
+     */
     private int request() {
         requestedNs = nowNs;
         final long others = mailbox.others();
@@ -357,14 +353,16 @@ final class Transfers implements TransferOutlet {
         return receiver;
     }
 
-    /** @return true once when somebody needs a snapshot and there is none to send. */
+    /** Returns true if, since the last call, a peer needed a snapshot and none was suitable. */
     boolean takeSnapshotWanted() {
         final boolean taken = snapshotWanted;
         snapshotWanted = false;
         return taken;
     }
 
-    /** @return lowest entry of the log that somebody to whom a snapshot is or was just sent goes on from. */
+    /**
+     * Returns the lowest log index that a current or recent recipient of a snapshot needs to catch up, or {@link Long#MAX_VALUE} if there is none.
+     */
     long logNeededFrom() {
         long from = increments.logNeededFrom();
         for (int peer = 0; peer < senders.length; peer++) {

@@ -22,17 +22,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Measures the volumes for the {@link Planner}, and carries out what it says about them.
+ * Measures disk usage for the {@link Planner}, and carries out its decisions about disk space. Runs on the Snapshotter.
  *
- * <p>Crash argument: a usable fallback is given up only after every byte of the newest snapshot was read back. From then on the node behaves as with
- * {@code snapshot.fallback=false}. Nothing about it is stored: a start keeps a fallback again, until the planner finds the volume short.
- *
- * <p>Owner: the Snapshotter.
+ * <p>Crash safety: a usable fallback is dropped only after every byte of the newest snapshot has been verified. The node then behaves as with
+ * {@code snapshot.fallback=false}. This decision is not persisted, so after a restart the node keeps a fallback until space is short again.
  */
 final class VolumeUpkeep {
     private static final long SAMPLE_AMPLE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long SAMPLE_TIGHT_NS = TimeUnit.MILLISECONDS.toNanos(2);
-    /** Released segments are deleted within this time. A release that hangs counts for the longer one. */
+    /**
+     * Compacted log segments are expected to be deleted within this time. If the deletion is still pending, the planner waits up to the longer time.
+     */
     private static final long FREEING_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long FREEING_MAX_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long VERIFY_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
@@ -54,11 +54,11 @@ final class VolumeUpkeep {
     private long sampledIndex;
     private long releasedNs;
     private long verifyNs;
-    /** The first entry that is kept for followers although the volume is short. */
+    /** The first log index that is retained for followers even though the volume is short of space. */
     private long keptIndex = Long.MAX_VALUE;
     private boolean isFallbackDropped;
 
-    /** @param logNeededFrom first entry that a member needs after the snapshot that it is being sent. */
+    /** @param logNeededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
     VolumeUpkeep(
         final NodeSettings settings,
         final NodeStorage storage,
@@ -91,7 +91,10 @@ final class VolumeUpkeep {
         }
     }
 
-    /** The sizes of the state must be filled in already. The free space is not read while nothing is written and it was ample. */
+    /**
+     * Fills in the disk measurements of {@code now}, whose state sizes must already be set. Free space is not polled while the node is idle and has
+     * enough.
+     */
     void measure(final long nowNs, final Measurements now, final Plan last) {
         final SnapshotUpkeep upkeep = store.upkeep();
         final boolean isTight = isTight(now);
@@ -99,7 +102,7 @@ final class VolumeUpkeep {
         now.isLogFull = log.allocator().isOutOfSpace();
         now.isFallbackDropped = isFallbackDropped;
         now.isFull = last.isFull;
-        // A follower is likely to be as short of space as its leader, with no room for a snapshot. So writers wait until it has the log.
+        // A follower is probably as short of space as its leader and could not store a snapshot. So keep the log that it needs, and let writers wait.
         keptIndex = last.isShortOfSpace && !now.isLogFull ? syncer.closeFollowersNeedFrom() : Long.MAX_VALUE;
         release.keepFrom(keptIndex);
         now.isFreeing = nowNs - releasedNs < (release.isDone() && !storage.snapshotRemoval().isFreeing() ? FREEING_NS : FREEING_MAX_NS) ||
@@ -121,7 +124,7 @@ final class VolumeUpkeep {
         return keptIndex != Long.MAX_VALUE && log.sizeBytesBefore(keptIndex) < log.sizeBytesBefore(store.releasableIndex());
     }
 
-    /** Whether rough and old figures could make the planner act. */
+    /** Returns true if space is low enough that the planner needs exact and fresh measurements. */
     private static boolean isTight(final Measurements now) {
         return now.freeBytes < 3 * (now.liveStoredBytes + now.dirtyBytes) + now.usedBytes || now.isLogApart && now.logFreeBytes < now.logUsedBytes;
     }
@@ -131,21 +134,21 @@ final class VolumeUpkeep {
             now.freeBytes = Math.min(Long.MAX_VALUE / 16, storage.storageIo().usableSpaceBytes(snapshotDirectory));
             now.logFreeBytes = isLogApart ? storage.storageIo().usableSpaceBytes(logDirectory) : 0;
         } catch (final StorageException unknown) {
-            // The last figures stay. A volume that cannot be examined fails the next write, which is reported.
+            // Keep the previous values. If the volume is really broken, the next write fails and reports it.
             return;
         }
         now.unwrittenBytes = store.upkeep().unwrittenBytes();
         now.logUsedBytes = log.diskBytes();
-        // In whole segments. A follower logs what it is sent, however far its Applier lags.
+        // This counts whole segments only. A follower appends whatever it receives, however far its Applier lags.
         now.unappliedBytes = Math.max(0, log.sizeBytesBefore(log.lastIndex()) - log.sizeBytesBefore(positions.applied.get() + 1));
         if (now.isFollowing && positions.applied.get() < positions.committed.get()) {
-            // Otherwise a slowed follower would take a snapshot after each entry of its last segment, and use up its room with them.
+            // Report at least one byte. Otherwise a throttled follower would take a snapshot after each entry of its last segment and fill its disk.
             now.unappliedBytes = Math.max(1, now.unappliedBytes);
         }
         now.usedBytes = store.allBytes() + now.writingBytes + (isLogApart ? 0 : now.logUsedBytes);
     }
 
-    /** Publishes the limits of a plan. */
+    /** Passes the plan's disk space limits to the store, the log and the other agents. */
     void apply(final Measurements now, final Plan plan) {
         store.upkeep().limitCleaning(plan.cleaningBytesMax);
         store.upkeep().shortOfSpace(plan.isShortOfSpace);
@@ -157,9 +160,10 @@ final class VolumeUpkeep {
         }
     }
 
-    /** Between snapshots, while no received one is ahead of the log: on a short volume, the trailing log goes too. */
+    /** Deletes the trailing log to free space. Call it only between snapshots, and not while a received snapshot is ahead of the log. */
     void releaseTrailingLog(final long nowNs) {
-        // A member that is catching up can be sent another snapshot, but a full volume has no other remedy.
+        // With no headroom left, also delete log that a catching-up peer needs. That peer can get another snapshot, but the volume has no other
+        // remedy.
         final boolean isExhausted = positions.headroomBytes.get() <= 0;
         final long index = Math.min(Math.min(store.releasableIndex(), keptIndex), isExhausted ? Long.MAX_VALUE : logNeededFrom.getAsLong());
         if (index > syncer.releaseBelow()) {
@@ -172,7 +176,7 @@ final class VolumeUpkeep {
     }
 
     /**
-     * Between snapshots: damaged ones are kept for an operator only while they leave room to go on, or while nothing else restores the state.
+     * Deletes a quarantined snapshot if no headroom is left and the state can be restored without it. Call it only between snapshots.
      *
      * @return the amount of work done.
      */
@@ -185,18 +189,21 @@ final class VolumeUpkeep {
         return 1;
     }
 
-    /** A snapshot or a step of a compaction has begun or ended. */
+    /** Schedules a new sample of the free space, because a snapshot or compaction step has started or ended. */
     void onChanged() {
         isSampleDue = true;
     }
 
-    /** Files were given up, and will soon be gone. */
+    /** Records that files are being deleted, so that the planner waits for their space to become free. */
     void onReleased(final long nowNs) {
         releasedNs = nowNs;
         isSampleDue = true;
     }
 
-    /** While no snapshot is written or received. @return false if the fallback stays for now. */
+    /**
+     * Drops the fallback after verifying the newest snapshot. Returns false if that verification fails. Must not be called while a snapshot is being
+     * written or received.
+     */
     boolean tryDropFallback(final long nowNs, final long freeBytes) {
         verifyNs = nowNs + VERIFY_RETRY_NS;
         try {
@@ -212,7 +219,7 @@ final class VolumeUpkeep {
         return true;
     }
 
-    /** What the volume of the snapshots gets back when a snapshot becomes the fallback; 0 for null, or for one that is gone. */
+    /** Returns the space freed on the snapshot volume when the given snapshot becomes the fallback, or 0 if it is null or has been deleted. */
     long freedBytes(final SnapshotManifest fallback) {
         if (fallback == null || !store.list().contains(fallback)) {
             return 0;
@@ -223,7 +230,7 @@ final class VolumeUpkeep {
         return Math.max(0, logBytes) + olderBytes - store.chainBytes(fallback);
     }
 
-    /** Whether the log no longer continues any snapshot that is independent of the newest. */
+    /** Returns true if no fallback snapshot is left from which the log could be replayed. */
     boolean lacksFallback() {
         return store.releasableIndex() + 1 < log.firstIndex();
     }
