@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.sequencer;
 
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.cluster.replication.Configurations;
 import io.cairn.engine.cluster.replication.MemberCore;
@@ -367,7 +368,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     /** Returns true if the cache is full of dirty pages, which only a snapshot can make evictable. */
     private boolean isCacheAllDirty() {
         final PageCache cache = storage.cache();
-        return cache != null && cache.dirtyBytes() >= cache.capacityBytes();
+        return cache.dirtyBytes() >= cache.capacityBytes();
     }
 
     /** Returns true if a pending slot is free. A slot is reused only after its previous entry has been applied. */
