@@ -2,9 +2,7 @@ package io.cairn.engine.raft;
 
 import java.util.Arrays;
 
-/**
- * What a configuration entry says: which cluster it is, who the members are, and where they are to be found. Immutable.
- */
+/** The content of a configuration entry: the cluster id, the members and their endpoints, and the feature level. Immutable. */
 public final class ClusterConfiguration {
     private final long clusterId;
     private final Membership membership;
@@ -21,19 +19,19 @@ public final class ClusterConfiguration {
         this.singleHistoryId = singleHistoryId;
     }
 
-    /** Members without endpoints: a single node. */
+    /** Creates a configuration without endpoints or a cluster id, as a single node has. */
     public static ClusterConfiguration of(final Membership membership) {
         return new ClusterConfiguration(0, membership, new String[Membership.MEMBERS_MAX], FeatureLevel.BASE, 0);
     }
 
-    /** @param endpoint HOST:PORT, the first of its ports. */
+    /** Returns a copy with a member's endpoint set to HOST:PORT, where PORT is the member's base port. */
     public ClusterConfiguration withEndpoint(final int id, final String endpoint) {
         final String[] copy = endpoints.clone();
         copy[id] = endpoint;
         return new ClusterConfiguration(clusterId, membership, copy, featureLevel, singleHistoryId);
     }
 
-    /** @return the configuration with them, endpoints of those that are no members any more left out. */
+    /** Returns a copy with the given membership. Endpoints of removed members are dropped. */
     public ClusterConfiguration withMembership(final Membership changed) {
         final String[] copy = endpoints.clone();
         for (int id = 0; id < copy.length; id++) {
@@ -52,12 +50,12 @@ public final class ClusterConfiguration {
         return new ClusterConfiguration(clusterId, membership, endpoints, level, singleHistoryId);
     }
 
-    /** @param id of the history of a single node, which has no cluster id. */
+    /** Returns a copy with the history id of a single node, which has no cluster id to identify its history. */
     public ClusterConfiguration withSingleHistoryId(final long id) {
         return new ClusterConfiguration(clusterId, membership, endpoints, featureLevel, id);
     }
 
-    /** @return the {@link FeatureLevel} that later entries may use. */
+    /** Returns the {@link FeatureLevel} that log entries after this configuration entry may use. */
     public int featureLevel() {
         return featureLevel;
     }
@@ -67,17 +65,16 @@ public final class ClusterConfiguration {
         return clusterId == 0 ? singleHistoryId : clusterId;
     }
 
-    /** @return identity of the cluster, agreed on when it was bootstrapped; 0 where there is none yet. */
+    /** Returns the cluster id that the members derived at bootstrap, or 0 if there is none yet. */
     public long clusterId() {
         return clusterId;
     }
 
-    /** @return the members. */
     public Membership membership() {
         return membership;
     }
 
-    /** @return HOST:PORT, or null where none is known. */
+    /** Returns a member's endpoint as HOST:PORT, or null if it is unknown. */
     public String endpoint(final int id) {
         return endpoints[id];
     }

@@ -1,18 +1,25 @@
 package io.cairn.engine.raft;
 
 /**
- * Who leads: timers drawn at random, PreVote (dissertation §9.6), votes, and the refusal to vote while a leader is heard (§4.2.3).
+ * Leader election: randomised timeouts, PreVote (dissertation §9.6), voting, and the refusal to vote while in contact with a leader (§4.2.3).
  *
- * <p>A vote is a promise: it is recorded in {@link RaftState}, and counts, or is said, only once the owner stored it. A candidate asks the others
- * while its own vote is being stored (§9.3), which saves a write. So it may ask, and lose its vote in a crash. Standing in the same term again would
- * be wrong: it asked with a log up to entry 9, of which 8 and 9 were not held yet, comes back with one up to 7, and the votes given to the longer log
- * would make it leader without 8 and 9. Nobody stands while a promise is on its way to the disk, so that term can only be the one after the stored
- * one. Who stands in the term that it was started with leaves that one out, and asks for votes in the next only once its own is stored.
+ * <p>A vote is part of the hard state in {@link RaftState}. It is counted or sent only after the owner of the core has persisted it. To save one
+ * write latency, a candidate sends RequestVote while its own vote is still being persisted (§9.3). A crash can therefore lose the term and vote of a
+ * candidate whose requests were already sent. Campaigning in that term again would be unsafe:
+ * <ol>
+ * <li>The candidate requests votes with a log that ends at entry 9. Entries 8 and 9 are not durable yet.</li>
+ * <li>It crashes and restarts with a log that ends at entry 7.</li>
+ * <li>Votes granted to the longer log arrive and elect it without entries 8 and 9.</li>
+ * </ol>
  *
- * <p>A member that is known to have lost entries (a new incarnation, or a lost end) has no vote. If an election needs every voter
- * ({@link Quorum#isElected}), it abstains in favour of a log that is at least as long as its own. If its own is the longest, it is <i>drafted</i>: it
- * campaigns, replicates its log, and transfers leadership ({@link SickMember}). That is safe, as for a removed member, because the others alone form
- * its quorum. It always begins with PreVote, which a majority grants only for a term that its former incarnation cannot have won.
+ * <p>No member campaigns while its hard state is being persisted, so the lost term can only be the stored term + 1. A member that is still in the
+ * term it restarted with therefore skips one term when it campaigns, and sends RequestVote only after its own vote is persisted.
+ *
+ * <p>A member that is known to have lost entries (it has a new incarnation, or its log has lost its end) cannot vote. If an election needs every
+ * voter ({@link Quorum#isElected}), that member abstains in favour of a log that is at least as up to date as its own. If its own log is the most up
+ * to date, it is <i>drafted</i>: it campaigns, replicates its log, and transfers leadership ({@link SickMember}). This is safe because, as with a
+ * removed member, its own vote is not counted in the quorum that elects it. A drafted member always starts with PreVote, which a majority grants only
+ * for a term that its former incarnation cannot have won.
  */
 final class Elections {
     private static final int HELD_BACK = 4;
@@ -39,7 +46,7 @@ final class Elections {
         random = state.settings.seed();
     }
 
-    /** The process is new. */
+    /** Records the term at process start, which {@link #isPastUnknown} needs, and starts the election timer. */
     void start() {
         startTerm = state.term;
         restartTimer();
@@ -50,13 +57,13 @@ final class Elections {
         deadlineNs = state.nowNs + state.settings.electionTimeoutMinNs() + Long.remainderUnsigned(nextRandom(), rangeNs);
     }
 
-    /** Others are to have their chance first. */
+    /** Delays this member's next campaign by several election timeouts, so that the other members can campaign first. */
     void holdBack() {
         restartTimer();
         deadlineNs += HELD_BACK * state.settings.electionTimeoutMaxNs();
     }
 
-    /** SplitMix64: the same seed gives the same elections. */
+    /** SplitMix64. The same seed gives the same sequence of election timeouts. */
     private long nextRandom() {
         random += GOLDEN_GAMMA;
         long mixed = random;
@@ -73,7 +80,9 @@ final class Elections {
         return state.nowNs - deadlineNs >= 0;
     }
 
-    /** With an outdated configuration, the votes of removed members could elect a second leader. */
+    /**
+     * Returns true if this member may campaign. It must know the latest configuration, or the votes of removed members could elect a second leader.
+     */
     boolean mayStand() {
         return !state.promisePending && !state.isLeader() && (state.knowsItsPromises() || isDrafted) && state.isElectable() &&
             state.log.isConfigurationKnown() && !state.isRetiring();
@@ -86,7 +95,10 @@ final class Elections {
         restartTimer();
     }
 
-    /** A leader that is heard is not to be disturbed: PreVote and Vote get no answer. */
+    /**
+     * Returns true if this member leads, or heard from the leader within the minimum election timeout. PreVote and RequestVote for a higher term are
+     * then ignored (§4.2.3).
+     */
     private boolean isLeaderHeard() {
         return state.isLeader() ||
             state.leaderId != RaftState.NONE && state.nowNs - leaderHeardNs < state.settings.electionTimeoutMinNs();
@@ -96,7 +108,10 @@ final class Elections {
         return Quorum.isWon(state.membership, 1L << state.selfId);
     }
 
-    /** The timer is over: ask whether the others would vote. A member that decides alone need not ask, and one without PreVote does not. */
+    /**
+     * Starts a PreVote round after an election timeout. A member with a vote starts the election directly if it is a quorum by itself or PreVote is
+     * disabled.
+     */
     void standIfWelcome() {
         restartTimer();
         state.needsAllVoters = state.role == Role.CANDIDATE && Quorum.isWon(state.membership, granted);
@@ -115,7 +130,7 @@ final class Elections {
         }
     }
 
-    /** Ask for votes in the next term, with one's own. */
+    /** Starts an election: enters the next term, votes for this member and requests the votes of the others. */
     void stand(final boolean handedOver) {
         restartTimer();
         outbox.clear();
@@ -135,8 +150,8 @@ final class Elections {
     }
 
     /**
-     * Whether this member may have asked for votes in the next term before it was started. Alone it asked nobody, and who never stored a term had no
-     * entry to lose.
+     * Returns true if this member may have requested votes for the next term before it restarted, and lost that term in the crash. That is impossible
+     * for a sole voter, which sends no requests, and harmless for a member that never stored a term, which had no entries to lose.
      */
     private boolean isPastUnknown() {
         return state.term == startTerm && startTerm != 0 && !isAlone();
@@ -166,7 +181,10 @@ final class Elections {
         return false;
     }
 
-    /** @return the term of a request in which this member abstains, else 0. */
+    /**
+     * Returns the term of a vote request if this member abstains from it, or else 0. A member without a vote abstains if the candidate's log is up to
+     * date.
+     */
     private long abstention(final Message request) {
         if (isCountedOnBy(request)) {
             return 0;
@@ -178,14 +196,14 @@ final class Elections {
         return 0;
     }
 
-    /** @return true if the election is won. */
+    /** Records a granted vote and returns true if the election is won. */
     private boolean count(final int voter, final boolean isUnsure) {
         granted |= 1L << voter;
         unsure = isUnsure ? unsure | 1L << voter : unsure & ~(1L << voter);
         return Quorum.isElected(state.membership, granted, unsure, abstained);
     }
 
-    /** @return true if the abstention completes the current round, of PreVote or of votes. */
+    /** Records an abstention and returns true if the current PreVote round or election is now won. */
     boolean onAbstention(final Message message) {
         final boolean isPreVote = message.type == Message.PRE_VOTE_RESPONSE;
         final long askedTerm = message.isGranted ? message.term : message.logTerm;
@@ -200,14 +218,17 @@ final class Elections {
         return (state.membership.voters() | state.membership.outgoing()) & ~(1L << state.selfId);
     }
 
-    /** Whoever was voted for hears of it now: on a slow disk the time that he was given would be over by then. */
+    /**
+     * Extends the election timer by the time that persisting the vote took. The vote is sent only now, so on a slow disk the timer would otherwise
+     * expire before the candidate could win.
+     */
     void onStored() {
         if (state.vote != RaftState.NONE) {
             deadlineNs += state.nowNs - votedNs;
         }
     }
 
-    /** One's own vote is stored, and counts. @return true when it decides. */
+    /** Counts this candidate's own vote after it is persisted. Returns true if the election is won. */
     boolean onOwnVoteStored() {
         if (countSelf()) {
             return true;
@@ -219,8 +240,8 @@ final class Elections {
     }
 
     /**
-     * Whether what this member promised is there, and a candidate would count its vote. One that is not told the configuration yet votes all the
-     * same for a candidate whose configuration names this very directory.
+     * Returns true if this member has lost no hard state or acknowledged entries, so that the candidate may count its vote. A member that has not
+     * received the configuration yet can still vote if the candidate's configuration lists its incarnation.
      */
     private boolean isCountedOnBy(final Message message) {
         return state.knowsItsPromises() ||
@@ -236,7 +257,7 @@ final class Elections {
         outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants, abstention(message));
     }
 
-    /** @return true when the election is to be begun in earnest. */
+    /** Counts a granted PreVote. Returns true if the PreVote round is won and the real election should start. */
     boolean onPreVoteGranted(final Message message) {
         if (!preVoting || state.role != Role.CANDIDATE || message.term != nextTerm()) {
             return false;
@@ -244,12 +265,15 @@ final class Elections {
         return count(message.from, message.isUnsure);
     }
 
-    /** @return true when the request is of a term that is to be entered first. */
+    /**
+     * Returns true if a RequestVote has a higher term that this member must enter. While a leader is in contact, only a leadership transfer
+     * qualifies.
+     */
     boolean isVoteOfNewTerm(final Message message) {
         return message.term > state.term && (message.isTransfer || !isLeaderHeard());
     }
 
-    /** A request for a vote in the current term, or an old one. */
+    /** Answers a RequestVote for the current term or an older one. */
     void onVote(final Message message) {
         final boolean grants = message.term == state.term && isCountedOnBy(message) &&
             (state.vote == RaftState.NONE || state.vote == message.from) &&
@@ -263,7 +287,7 @@ final class Elections {
         outbox.voteResponse(message.from, grants, abstention(message));
     }
 
-    /** @return true when the election is won. */
+    /** Counts a RequestVote response and returns true if the election is won. */
     boolean onVoteResponse(final Message message) {
         if (preVoting || state.role != Role.CANDIDATE || !message.isGranted) {
             return false;

@@ -1,10 +1,8 @@
 package io.cairn.engine.raft;
 
-/**
- * The terms of the entries that an AppendEntries message brings, in order. A flyweight over the message in production.
- */
+/** The terms of the entries in an AppendEntries message, in log order. In production this is a flyweight over the message buffer. */
 public interface EntryTerms {
-    /** No entries: a heartbeat. */
+    /** The empty list of entries, for heartbeats and all other messages without entries. */
     EntryTerms NONE = new EntryTerms() {
         @Override
         public int count() {
@@ -17,9 +15,8 @@ public interface EntryTerms {
         }
     };
 
-    /** @return number of entries. */
     int count();
 
-    /** @param position 0 to {@link #count()} − 1. */
+    /** Returns the term of the entry at a position from 0 to {@link #count()} − 1. */
     long term(int position);
 }

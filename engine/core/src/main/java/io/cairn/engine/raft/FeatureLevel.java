@@ -6,20 +6,23 @@ package io.cairn.engine.raft;
  * before it could apply anything differently.
  */
 public final class FeatureLevel {
-    /** Releases that do not advertise a level. */
+    /** The feature level of releases that do not advertise one. */
     public static final int BASE = 0;
-    /** From this level on, the state records its level and the machine's version, and members compare the effects of a custom machine. */
+    /**
+     * From this feature level on, the state records the level and the state machine's version, and members check a custom state machine for
+     * divergence.
+     */
     public static final int RULES = 2;
-    /** From this level on, snapshots have format 3. */
+    /** From this feature level on, snapshots are written in format 3. */
     public static final int COMPRESSED_SNAPSHOTS = 3;
 
-    /** The highest level that this program understands. */
+    /** The highest feature level that this program supports. */
     public static final int CURRENT = 3;
 
     private FeatureLevel() {
     }
 
-    /** @return the newest snapshot format that every member of a cluster at a level reads. */
+    /** Returns the newest snapshot format that every member of a cluster at the given feature level can read. */
     public static int snapshotFormat(final long level) {
         return level >= COMPRESSED_SNAPSHOTS ? 3 : 2;
     }

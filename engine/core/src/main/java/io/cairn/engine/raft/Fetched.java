@@ -1,20 +1,18 @@
 package io.cairn.engine.raft;
 
-/**
- * What a member answers when it is asked for an entry.
- */
+/** The possible results in a {@link Message#FETCH_RESPONSE}, which answers a peer's request for an entry that it needs for a repair. */
 public final class Fetched {
-    /** It holds it, and sends it. */
+    /** The responder has the entry and includes it in the response. */
     public static final int PRESENT = 1;
-    /** It does not hold it, and never said that it does. */
+    /** The responder does not have the entry and has never acknowledged it. */
     public static final int DO_NOT_HAVE = 2;
-    /** A snapshot of it includes the entry: it holds it, in that form. */
+    /** The responder has compacted the entry, so only its snapshot includes it. */
     public static final int COMPACTED = 3;
-    /** It held it, or may have, and its record is damaged too. */
+    /** The responder had the entry, or may have had it, but its own record is damaged too. */
     public static final int CORRUPT = 4;
-    /** As {@link #CORRUPT}, and it cannot tell whether it ever promised it. */
+    /** The responder's record is damaged or lost too, and it cannot tell whether it ever acknowledged the entry. */
     public static final int UNDECIDED = 5;
-    /** It holds an entry of that index and cannot tell whether it is that one. */
+    /** The responder has an entry at that index, but cannot verify that it is the requested one. */
     public static final int UNSURE = 6;
 
     private Fetched() {

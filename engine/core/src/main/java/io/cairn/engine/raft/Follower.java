@@ -1,20 +1,23 @@
 package io.cairn.engine.raft;
 
 /**
- * Takes entries from a leader: the consistency check (dissertation §3.5), what to cut, what to append, what may be acknowledged and committed.
+ * The follower's side of log replication (dissertation §3.5). Runs the consistency check and decides which entries to truncate, append, acknowledge
+ * and commit.
  *
- * <p>Acknowledged is the smaller of what is held by the durability level and what was checked against this leader's log in this term: a tail that
- * an earlier leader left may be durable and still be cut.
+ * <p>A follower acknowledges only entries that are both durable, by its durability level, and matched against the current leader's log in this term.
+ * Durability alone is not enough: a durable suffix from an earlier leader may still be truncated.
  */
 final class Follower {
     private final RaftState state;
     private final Outbox outbox;
-    /** Highest index checked against the log of the present leader. What is committed is in every leader's log (§3.6.3). */
+    /**
+     * The highest index known to match the current leader's log. Starts at the commit index, because every leader has all committed entries (§3.6.3).
+     */
     private long matchedIndex;
     private long leaderCommit;
     /** The highest commit index that the present leader has announced, whether or not this log matches. */
     private long announcedCommit;
-    /** Up to here the entries of the message under way match, once they are appended. */
+    /** The highest index that matches the leader's log once the entries of the current AppendEntries message are appended. */
     private long offeredIndex;
     private long appendFrom;
     private long truncateFrom;
@@ -22,10 +25,13 @@ final class Follower {
     private long heardRound;
     private long toldIndex;
     private long toldRound;
-    /** The message under way reaches a damaged entry of which nothing is known, and when a leader was last told where that begins. */
+    /**
+     * True if the current AppendEntries message cannot be matched past a damaged entry. {@code blockedToldNs} is the last time that such a message
+     * was acknowledged.
+     */
     private boolean blocked;
     private long blockedToldNs;
-    /** What tells the message that waits for room in the log from others; below zero where none does. */
+    /** With {@code waitingRound}, identifies the AppendEntries message that is waiting for space in the log. Negative if no message is waiting. */
     private long waitingIndex = RaftState.NONE;
     private long waitingRound;
     private long acknowledgedIndexMax = Long.MAX_VALUE;
@@ -47,7 +53,7 @@ final class Follower {
         blockedToldNs = state.nowNs - state.settings.heartbeatNs();
     }
 
-    /** @return the outcome, as {@link RaftCore#onMessage} gives it. */
+    /** Handles an AppendEntries message from the current leader and returns an {@link Outcome}. */
     int onAppend(final Message message, final EntryTerms entries) {
         heardRound = Math.max(heardRound, message.readRound);
         announcedCommit = Math.max(announcedCommit, message.commitIndex);
@@ -82,13 +88,16 @@ final class Follower {
         return Outcome.APPEND;
     }
 
-    /** The log has no room for all that a message brings: it is offered again and again until there is. */
+    /** Remembers an AppendEntries message whose entries did not all fit in the log. The owner delivers it again until there is space. */
     void onNoRoom(final Message message) {
         waitingIndex = message.logIndex;
         waitingRound = message.readRound;
     }
 
-    /** @return true when a message is the one that waited for room. What it says about the leader that sent it is old, and grows older. */
+    /**
+     * Returns true if this is a redelivery of the message that was waiting for space in the log. A redelivery does not show that the leader is still
+     * alive.
+     */
     boolean isOfferedAgain(final Message message) {
         return message.logIndex == waitingIndex && message.readRound == waitingRound;
     }
@@ -97,19 +106,23 @@ final class Follower {
         waitingIndex = RaftState.NONE;
     }
 
-    /** The prefix that is committed matches that of every later leader. */
+    /** The AppendEntries consistency check. Committed entries always pass, because they match the log of every later leader. */
     private boolean matches(final long index, final long term) {
         return index <= state.commitIndex || index <= state.lastIndex && state.termAt(index) == term;
     }
 
-    /** The first entry that is not in the log; below zero, negated: the first one that contradicts it. */
+    /**
+     * Returns the index of the message's first entry that is not in the log yet. If an entry conflicts with the log, returns the negated index of
+     * that entry instead.
+     */
     private long firstNew(final long previous, final EntryTerms entries) {
         final int count = entries.count();
         blocked = false;
         for (int i = (int)Math.min(count, Math.max(0, state.commitIndex - previous)); i < count; i++) {
             final long index = previous + 1 + i;
             if (index > state.lastIndex) {
-                // Damage has left no trace of the entry that this one would continue. The snapshot that the member has asked for restarts the log.
+                // If damage has erased the term of the last entry, nothing can be appended after it. The snapshot that this member has requested will
+                // reset the log.
                 blocked = state.lastTerm == RaftLog.UNKNOWN;
                 offeredIndex = blocked ? index - 1 : offeredIndex;
                 return index;
@@ -119,7 +132,8 @@ final class Follower {
                 continue;
             }
             if (own == RaftLog.UNKNOWN || state.log.fault(index - 1) != RaftLog.INTACT) {
-                // Whether it contradicts, or what stands before it, is not known before the damaged entries are repaired: it counts for nothing yet.
+                // This entry or its predecessor is damaged, so a conflict cannot be resolved before the repair. The entry does not count as matched
+                // yet.
                 offeredIndex = index - 1;
                 blocked = true;
                 return index;
@@ -130,8 +144,8 @@ final class Follower {
     }
 
     /**
-     * Told at once each time, a leader would begin to send at once each time, and what lies behind the damage would be refused, without end: news are
-     * told at once, and the rest as often as the leader must hear of this member.
+     * Rate-limits acknowledgements while a damaged entry blocks replication. Otherwise each acknowledgement would make the leader resend the entries
+     * after the damage, which would be rejected again, in a busy loop. Progress is acknowledged at once, anything else twice per heartbeat interval.
      */
     private boolean isTimeToTellAgain() {
         return acknowledgedIndex() > toldIndex || heardRound > toldRound || state.nowNs - blockedToldNs >= state.settings.heartbeatNs() / 2;
@@ -142,34 +156,40 @@ final class Follower {
         advanceCommit();
     }
 
-    /** The owner appended entries of the message under way. */
+    /** Called after the owner has appended the current message's entries up to {@code index}. */
     void onAppended(final long index) {
         RaftState.check(index <= offeredIndex, "a follower appended what it was not given");
         matchedUpTo(index);
         acknowledgeNews();
     }
 
-    /** Entries that are not held yet are no news: their acknowledgement follows the force. */
+    /**
+     * Acknowledges only if the acknowledged index or the ReadIndex round has advanced. Entries that are not durable yet are acknowledged after their
+     * fsync.
+     */
     private void acknowledgeNews() {
         if (state.leaderId != RaftState.NONE && (acknowledgedIndex() > toldIndex || heardRound > toldRound)) {
             outbox.acknowledge(state.leaderId);
         }
     }
 
-    /** A damaged entry is given up, and all behind it: the one before it is whole. */
+    /** Starts truncating the log from a damaged, uncommitted entry on. The preceding entry must be intact. */
     void cut(final long index) {
         RaftState.check(index > state.commitIndex, "a committed entry is given up");
         truncateFrom = index;
         truncating = true;
     }
 
-    /** Everything up to an entry of the present leader's own term is held: whatever was promised before is among it, or was never committed. */
+    /**
+     * Returns true if the log durably matches the leader's up to an entry of the leader's own term. Any entry that this member acknowledged in an
+     * earlier term is then either in the log or was never committed.
+     */
     boolean isCaughtUpWithTerm() {
         final long held = acknowledgedIndex();
         return state.leaderId != RaftState.NONE && !state.isLeader() && held > 0 && state.termAt(held) == state.term;
     }
 
-    /** An acknowledgement is on its way. */
+    /** Records the index and ReadIndex round of an AppendEntries response that has been sent. */
     void onTold(final Message message) {
         toldRound = message.readRound;
         if (message.type == Message.APPEND_RESPONSE) {
@@ -182,7 +202,7 @@ final class Follower {
         matchedIndex = Math.min(matchedIndex, state.lastIndex);
     }
 
-    /** Everything up to a snapshot's last entry is committed, so it matches. */
+    /** Acknowledges an installed snapshot. All entries that it includes are committed, so they match the leader's log. */
     void onSnapshotInstalled() {
         truncating = false;
         matchedIndex = Math.min(matchedIndex, state.lastIndex);
@@ -196,7 +216,7 @@ final class Follower {
         acknowledgeNews();
     }
 
-    /** Acknowledging less than is held is always safe: it looks like a delayed message. */
+    /** Caps the index that this follower acknowledges. This is always safe, because to the leader it looks like a delayed message. */
     void limitAcknowledgements(final long indexMax) {
         final boolean isRaised = indexMax > acknowledgedIndexMax;
         acknowledgedIndexMax = indexMax;
@@ -205,7 +225,7 @@ final class Follower {
         }
     }
 
-    /** @return the index that the next acknowledgement names. */
+    /** Returns the index to send in the next acknowledgement. */
     long indexToTell() {
         return Math.min(acknowledgedIndex(), acknowledgedIndexMax);
     }
@@ -245,7 +265,7 @@ final class Follower {
         return truncating;
     }
 
-    /** Term and vote are being stored, or the log is being truncated: no message is taken meanwhile. */
+    /** Returns true while the hard state is being persisted or the log is being truncated. The core accepts no messages during that time. */
     boolean isBusy() {
         return state.promisePending || truncating;
     }

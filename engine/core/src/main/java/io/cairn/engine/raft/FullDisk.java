@@ -1,15 +1,16 @@
 package io.cairn.engine.raft;
 
 /**
- * A leader whose log has no room leads nobody anywhere: it hands over to whoever holds most of the log and is heard, and where there is none it leads
- * no more and lets the others have their chance. Where all disks are full leadership would go round for ever, so a member does this once in a while
- * only, each time after twice as long, since the empty entry of each term takes some of what room there is. Otherwise it says what is wrong to those
- * who ask.
+ * Handles a leader whose log has no space. The leader transfers leadership to the recently heard voter with the longest log. If there is none, it
+ * steps down and lets the others campaign first.
  *
- * <p>The only voter leads on: without room for its term's empty entry it answers reads alone.
+ * <p>If all disks are full, leadership would circulate forever, and the no-op entry of each term would use up the remaining space. A member therefore
+ * backs off exponentially between attempts. During the backoff it stays leader and reports the full disk to clients.
+ *
+ * <p>A sole voter always stays leader. If its no-op entry does not fit, it serves reads only.
  */
 final class FullDisk {
-    /** Longest election timeouts for which a member that gave leadership away keeps it when it gets it back. */
+    /** The initial backoff after giving up leadership, in maximum election timeouts. If the member is elected again within it, it stays leader. */
     private static final int REST = 20;
     private static final int DOUBLINGS_MAX = 8;
 
@@ -28,7 +29,10 @@ final class FullDisk {
         this.roles = roles;
     }
 
-    /** An entry found no room in this leader's log. @return true when somebody else is to lead: whoever asked should ask again. */
+    /**
+     * Called when an entry does not fit in the leader's log. Returns true if this member is giving up leadership, so the client should retry
+     * elsewhere.
+     */
     boolean onRefused() {
         final long others = (state.membership.voters() | state.membership.outgoing()) & ~(1L << state.selfId);
         if (!state.isLeader()) {
@@ -56,7 +60,7 @@ final class FullDisk {
         return successor != RaftState.NONE && leader.transfer(successor) == Proposal.ACCEPTED || leadNoMore();
     }
 
-    /** There is room again. */
+    /** Resets the backoff after a successful append. */
     void onAppended() {
         doublings = 0;
     }

@@ -1,12 +1,12 @@
 package io.cairn.engine.raft;
 
-/** What the owner of a {@link RaftCore} observes of its own disks and state machine. */
+/** The health of a member's disks and state machine, as the owner of its {@link RaftCore} observes it. */
 public enum Health {
     GOOD,
-    /** The member would be a poor leader, but it can still store a vote. */
+    /** The member would be a poor leader, but can still persist a vote. */
     DEGRADED,
-    /** The disk of the log does not complete writes, so the member cannot vote either. */
+    /** Writes to the log's disk do not complete, so the member can neither lead nor vote. */
     STALLED,
-    /** As {@link #DEGRADED}, but it answers no command in time, so even a member with a full volume is a better leader. */
+    /** The member can vote, but applies entries too slowly to answer commands in time. Even a member with a full volume is a better leader. */
     NOT_APPLYING
 }

@@ -1,8 +1,8 @@
 package io.cairn.engine.raft;
 
 /**
- * What arrived from other members, given to the part of the core that it concerns. Whatever a message claims, nothing breaks but its sender's own
- * progress.
+ * Validates incoming Raft messages, applies the term rules, and dispatches each message to the responsible part of the core. A message with invalid
+ * fields can stall only its sender's progress.
  */
 final class Inbox {
     private static final int NONE = RaftState.NONE;
@@ -42,7 +42,7 @@ final class Inbox {
         return verification;
     }
 
-    /** @return the outcome, as {@link RaftCore#onMessage} gives it. */
+    /** Handles one message and returns an {@link Outcome}. */
     int onMessage(final Message message, final EntryTerms entries) {
         if (message.to != state.selfId || message.from == state.selfId || message.from < 0 || message.from >= Membership.MEMBERS_MAX) {
             return Outcome.IGNORED;
@@ -81,7 +81,10 @@ final class Inbox {
         return onPresentTerm(message, entries);
     }
 
-    /** A vote or an acknowledgement binds the directory that gave it: one that was lost and made anew has promised nothing. */
+    /**
+     * Returns true for a vote or acknowledgement from an incarnation other than the one in the configuration. It must not count, because a replaced
+     * data directory has lost the hard state and entries of the previous one.
+     */
     private boolean isOfAnotherIncarnation(final Message message) {
         final boolean counts = switch (message.type) {
             case Message.PRE_VOTE_RESPONSE, Message.VOTE_RESPONSE, Message.APPEND_RESPONSE, Message.APPEND_REJECTED, Message.VERIFY -> true;
@@ -90,7 +93,7 @@ final class Inbox {
         return counts && state.membership.incarnation(message.from) != message.fromIncarnation;
     }
 
-    /** In any role and term: what is damaged here is repaired from whoever holds it. */
+    /** Handles a repair response. Damaged entries can be fetched from any member, regardless of role and term. */
     private int onFetchResponse(final Message message) {
         final int outcome = repair.onResponse(message);
         if (outcome == Outcome.DONE && repair.isLeadingInVain()) {
@@ -111,7 +114,9 @@ final class Inbox {
         return Outcome.DONE;
     }
 
-    /** A leader of an old term must hear that it is one; nothing else that is old matters. */
+    /**
+     * Rejects AppendEntries from an older term, so that the stale leader learns the current term. All other messages from older terms are ignored.
+     */
     private int onOldTerm(final Message message) {
         if (message.type != Message.APPEND) {
             return Outcome.IGNORED;
@@ -141,8 +146,9 @@ final class Inbox {
             return Outcome.IGNORED;
         }
         if (state.endLost && state.term <= state.endLostTerm) {
-            // Example: of entries up to 9 acknowledged in this term those from 5 on are lost. The leader counts them as held: it would not send
-            // them again; and with entry 4, which is of its term as well, this member would vote for somebody without 5 to 9.
+            // This member may have lost entries that it acknowledged to this leader, so it forces a new term. Example: it acknowledged up to entry 9
+            // in this term and lost 5 to 9. The leader counts them as replicated and would not resend them. Entry 4 is of the current term too, so
+            // this member would regain its vote and could elect a candidate without 5 to 9.
             roles.enterTerm(state.term + 1);
             return Outcome.DONE;
         }
@@ -150,14 +156,16 @@ final class Inbox {
             return onRepairingLeader(message);
         }
         if (repair.isRepairingLeader()) {
-            // Among what is damaged here was a configuration, so this member won by the wrong majority. It has proposed nothing.
+            // Another leader in this term means that a damaged entry hid a newer configuration, and the wrong majority elected this member. Stepping
+            // down is safe because it has not proposed anything.
             roles.stepDown();
         }
         RaftState.check(!state.isLeader(), "two leaders in one term");
         final boolean isOfferedAgain = follower.isOfferedAgain(message);
         follower.clearWaiting();
         if (isOfferedAgain && state.leaderId != message.from) {
-            // It waited for room in the log for longer than a leader may be silent. What its leader says meanwhile stands behind it.
+            // The message waited for space in the log until the election timer expired. Drop it, because newer messages from the leader are queued
+            // after it.
             return Outcome.DONE;
         }
         if (state.leaderId != message.from) {
@@ -174,8 +182,8 @@ final class Inbox {
     }
 
     /**
-     * It was elected and proposes nothing before its log is whole. What it repairs may be a configuration by which it was not elected; so nobody
-     * takes it for the leader yet, but it is not disturbed either.
+     * Handles a heartbeat from an elected member that is still repairing its log. The repair may reveal a configuration under which it would not have
+     * won, so it is not recorded as leader yet. The heartbeat still resets the election timer.
      */
     private int onRepairingLeader(final Message message) {
         if (state.isLeader()) {
@@ -189,7 +197,7 @@ final class Inbox {
         return Outcome.DONE;
     }
 
-    /** Terms never go back in a log, and none is above its leader's. */
+    /** Checks that the terms in an AppendEntries message never decrease and do not exceed the leader's term. */
     private static boolean isPlausible(final Message message, final EntryTerms entries) {
         long before = message.logTerm;
         for (int i = 0, count = entries.count(); i < count; i++) {
@@ -234,7 +242,10 @@ final class Inbox {
         return Outcome.DONE;
     }
 
-    /** The vote of another incarnation does not count, but it shows that the voter's log is no longer. */
+    /**
+     * Returns true if a vote response is an abstention: it is not counted as a vote, but shows that the candidate's log is at least as up to date as
+     * the sender's. A vote granted by another incarnation is treated as an abstention.
+     */
     private boolean isAbstention(final Message message) {
         if (isOfAnotherIncarnation(message)) {
             return message.isGranted || message.isUnsure;
@@ -281,7 +292,7 @@ final class Inbox {
         return Outcome.DONE;
     }
 
-    /** @return messages refused because they came from another incarnation or cannot be true. */
+    /** Returns the number of messages rejected because they came from another incarnation or had invalid fields. */
     long refusedCount() {
         return refusedCount;
     }

@@ -1,8 +1,8 @@
 package io.cairn.engine.raft;
 
 /**
- * What a leader does: replicate (dissertation §3.5, pipelined as in §10.2.1), count (§3.6.2), notice that it is alone (CheckQuorum, §6.2), hand over
- * (§3.10), and drive a change of members (chapter 4).
+ * The leader's part of Raft: log replication (dissertation §3.5, pipelined as in §10.2.1), the commit rule (§3.6.2), CheckQuorum (§6.2), leadership
+ * transfer (§3.10) and membership changes (chapter 4).
  */
 final class Leader {
     private static final int PREFER_INTERVAL = 10;
@@ -11,9 +11,9 @@ final class Leader {
     private final Outbox outbox;
     private final Reads reads;
     private final PeerProgress[] peers = new PeerProgress[Membership.MEMBERS_MAX];
-    /** Highest index held, by member; this one's own under its id. */
+    /** The match index of each member, by member id. The leader's own slot holds its durable index. */
     private final long[] match = new long[Membership.MEMBERS_MAX];
-    /** When each member was heard last. */
+    /** The time of the last AppendEntries response from each member, by member id. */
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
 
     private long termStartIndex;
@@ -23,7 +23,7 @@ final class Leader {
     private long transferUntilNs;
     private Membership requested;
     private long preferAtNs;
-    /** Mask of the members whose last acknowledgement in this term said that their volume is full. */
+    /** Bit mask of the members whose latest acknowledgement in this term reported a full volume. */
     private long fullPeers;
 
     Leader(final RaftState state, final Outbox outbox, final Reads reads) {
@@ -35,7 +35,10 @@ final class Leader {
         }
     }
 
-    /** The election is won. Entries of earlier terms commit only through one of this term, so an empty one comes first (§6.4). */
+    /**
+     * Resets the leader's state after winning an election. Entries of earlier terms commit only through an entry of this term, so a no-op entry is
+     * due first (§6.4).
+     */
     void begin() {
         noOpDue = true;
         fullPeers = 0;
@@ -82,17 +85,21 @@ final class Leader {
     }
 
     /**
-     * The log of the only voter has no room for its term's empty entry. That entry guards against a leader that is outvoted yet (§3.6.2), and here
-     * nobody can: what the log holds is committed, and may be read. Commands wait for the entry.
+     * Lets a sole voter serve reads although its log has no space for the term's no-op entry. That entry protects against another leader overwriting
+     * entries of earlier terms (§3.6.2), which cannot happen without other voters. All durable entries therefore count as committed. Commands still
+     * wait for the no-op entry.
      *
-     * @return true when the commit index moved.
+     * @return true if the commit index advanced.
      */
     boolean readAlone() {
         termStartIndex = Math.min(termStartIndex, state.lastIndex);
         return advanceCommit();
     }
 
-    /** Members came or went: one that is new is unknown, and so is one of another incarnation, whatever the one before it held. */
+    /**
+     * Resets the progress of members that a new configuration adds or lists with a new incarnation. Acknowledgements from a previous incarnation no
+     * longer count.
+     */
     void onConfiguration(final Membership before) {
         final long changed = state.membership.members() & ~before.sameMembers(state.membership);
         for (long rest = changed; rest != 0; rest &= rest - 1) {
@@ -106,13 +113,16 @@ final class Leader {
         reads.onConfiguration(changed & ~(1L << state.selfId));
     }
 
-    /** @return true when the commit index moved. */
+    /** Updates the leader's own match index to its durable index. Returns true if the commit index advanced. */
     boolean onHeld() {
         match[state.selfId] = state.heldIndex;
         return advanceCommit();
     }
 
-    /** Figure 3.7: counting replicas commits entries of the current term only; earlier ones follow from them. */
+    /**
+     * Commits the highest index that a quorum has replicated, if that entry is of the current term (figure 3.7). Entries of earlier terms commit only
+     * indirectly.
+     */
     private boolean advanceCommit() {
         final long held = Math.min(state.quorum.reached(state.membership, match), state.lastIndex);
         if (held > state.commitIndex && held >= termStartIndex) {
@@ -145,7 +155,10 @@ final class Leader {
         beginRound();
     }
 
-    /** Hand over to a preferred leader that lacks nothing; where that fails, try again only after a while. */
+    /**
+     * Transfers leadership to a healthy preferred leader that has the complete log. A failed transfer is retried after {@link #PREFER_INTERVAL}
+     * maximum election timeouts.
+     */
     private void preferAnother() {
         final long preferred = state.settings.preferredLeaders();
         if ((preferred & 1L << state.selfId) != 0 || isTransferring() || state.nowNs - preferAtNs < 0 || !isTermCommitted()) {
@@ -173,7 +186,7 @@ final class Leader {
         return state.membership.members() & ~(1L << state.selfId);
     }
 
-    /** @return true when the commit index moved. */
+    /** Handles a successful AppendEntries response. Returns true if the commit index advanced. */
     boolean onAcknowledged(final Message message) {
         final PeerProgress peer = heard(message);
         if (message.logIndex > state.lastIndex) {
@@ -183,7 +196,7 @@ final class Leader {
         fullPeers = message.isVolumeFull ? fullPeers | 1L << message.from : fullPeers & ~(1L << message.from);
         peer.acknowledged(message.logIndex);
         if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
-            // Whatever it was sent, or by whom: what it lacks is in the log.
+            // The log contains all entries that the peer still lacks, so it no longer needs a snapshot, regardless of how it caught up.
             peer.probe(peer.match + 1);
         }
         match[message.from] = peer.match;
@@ -201,7 +214,10 @@ final class Leader {
         }
     }
 
-    /** A peer has restarted. If it has lost entries that it acknowledged, they no longer count and are sent again. */
+    /**
+     * Handles a restarted peer's report of its last index. If the peer has lost entries that it acknowledged, they no longer count and are sent
+     * again.
+     */
     void onLogEndsAt(final int id, final long lastIndex) {
         if (lastIndex < peers[id].match) {
             match[id] = 0;
@@ -216,10 +232,10 @@ final class Leader {
     }
 
     /**
-     * AppendEntries for a peer, if one is due.
+     * Fills in an AppendEntries message for a peer, if one is due. The owner may attach entries from {@code out.logIndex + 1} up to the returned
+     * index.
      *
-     * @param out filled in: entries may follow from {@code logIndex + 1} to {@link RaftCore#sendableIndex()}.
-     * @return the highest index that may be sent, 0 for a heartbeat; below zero when nothing is due.
+     * @return the highest index that may be sent, 0 for a heartbeat, or a negative value if nothing is due.
      */
     long fillAppend(final int id, final Message out) {
         final boolean repairs = noOpDue && !state.isIntact();
@@ -251,7 +267,10 @@ final class Leader {
         return entries ? sendable : 0;
     }
 
-    /** Nobody waits for a member that does not vote: what it missed is not to keep the others waiting. */
+    /**
+     * Returns true for a learner that is catching up. Its replication is throttled, because commits do not wait for it and its traffic would slow the
+     * voters.
+     */
     private boolean isPaced(final int id, final PeerProgress peer) {
         return !peer.caughtUp && !state.membership.isVoter(id);
     }
@@ -260,20 +279,23 @@ final class Leader {
         return isPaced(id, peer) && peer.pausedUntilNs - state.nowNs > 0;
     }
 
-    /** @return most bytes of entries that a message to a peer is to carry. */
+    /** Returns the maximum number of entry bytes in one AppendEntries message to a peer. */
     int pieceBytesMax(final int id) {
         final PeerProgress peer = peers[id];
         return isPaced(id, peer) ? peer.pieceBytesMax(state.settings.catchUpBytesPerSecond()) : Integer.MAX_VALUE;
     }
 
-    /** A peer cannot repair an entry that only snapshots include: it gets one, as a peer does that lacks such an entry. */
+    /** Schedules a snapshot for a peer that needs to repair an entry that this leader has already compacted. */
     void onCompactedEntryWanted(final int id) {
         if (peers[id].state != PeerProgress.SNAPSHOT) {
             peers[id].needSnapshot();
         }
     }
 
-    /** The end of the log was given up, before anything was proposed in this term. */
+    /**
+     * Resets all replication progress after the leader has truncated a damaged suffix of its log. This happens only before it proposes anything in
+     * its term.
+     */
     void onCut() {
         for (long rest = others(); rest != 0; rest &= rest - 1) {
             peers[Long.numberOfTrailingZeros(rest)].reset(state.lastIndex, state.nowNs);
@@ -281,7 +303,7 @@ final class Leader {
         match[state.selfId] = state.heldIndex;
     }
 
-    /** Records of this log were found to be damaged: it counts only for what is whole. */
+    /** Lowers the leader's own match index after damage was found in its log. Only the intact prefix counts towards commit. */
     void onHeldLess() {
         match[state.selfId] = state.heldIndex;
     }
@@ -307,7 +329,7 @@ final class Leader {
         return peers[id];
     }
 
-    /** What must be logged next to bring a change of members on its way; null when nothing. */
+    /** Returns the next configuration that the leader must append to advance a membership change, or null if none is due. */
     Membership configurationDue() {
         if (state.configurationIndex > state.commitIndex || !isTermCommitted()) {
             return null;
@@ -330,7 +352,10 @@ final class Leader {
         return true;
     }
 
-    /** One change at a time, and none before an entry of this term is committed (§4.1, and Ongaro's correction of 2015). */
+    /**
+     * Starts a membership change. Only one may be in progress, and none starts before an entry of this term is committed (§4.1, and Ongaro's
+     * correction of 2015).
+     */
     int propose(final long voters, final long learners) {
         final int verdict = mayChange();
         if (verdict == Proposal.ACCEPTED) {
@@ -339,7 +364,7 @@ final class Leader {
         return verdict;
     }
 
-    /** As above, to a membership that follows from the present one by a single step. */
+    /** Proposes a membership that is one step away from the current one, under the same conditions as {@link #propose(long, long)}. */
     int propose(final Membership next) {
         final int verdict = mayChange();
         if (verdict == Proposal.ACCEPTED) {
@@ -356,18 +381,18 @@ final class Leader {
             Proposal.CHANGE_PENDING : Proposal.ACCEPTED;
     }
 
-    /** @return true when this leader was removed by a change that is committed and settled (§4.2.2). */
+    /** Returns true once a committed, non-joint configuration has removed this leader from the voters (§4.2.2). */
     boolean isRemoved() {
         return !state.membership.isVoter(state.selfId) && state.configurationIndex <= state.commitIndex && isTermCommitted();
     }
 
-    /** @return the recently heard voter that holds most of the log, a fit one if possible, or {@link RaftState#NONE}. */
+    /** Returns the recently heard voter with the highest match index, preferring healthy voters, or {@link RaftState#NONE}. */
     int successor() {
         final int fit = fitSuccessor();
         return fit == RaftState.NONE ? longestLog(heardPeers()) : fit;
     }
 
-    /** @return as {@link #successor}, but only a voter that is fit and not far behind. */
+    /** Returns the recently heard voter with the highest match index among those that are healthy and caught up, or {@link RaftState#NONE}. */
     int fitSuccessor() {
         long fit = 0;
         for (long rest = heardPeers(); rest != 0; rest &= rest - 1) {
@@ -377,7 +402,10 @@ final class Leader {
         return longestLog(fit);
     }
 
-    /** @return as {@link #fitSuccessor}, among the members whose volume is full. They can still serve reads and deletes. */
+    /**
+     * Returns the best successor among the caught-up voters whose volume is full, or {@link RaftState#NONE}. Such a member can still serve reads and
+     * deletes.
+     */
     int fullSuccessor() {
         long full = 0;
         for (long rest = heardPeers() & fullPeers; rest != 0; rest &= rest - 1) {
@@ -398,7 +426,7 @@ final class Leader {
         return best;
     }
 
-    /** @return mask of the other members that were heard within the shortest election timeout. */
+    /** Returns the bit mask of the peers that responded within the minimum election timeout. */
     long heardPeers() {
         long heard = 0;
         for (long rest = others(); rest != 0; rest &= rest - 1) {
@@ -421,7 +449,7 @@ final class Leader {
         return (working & fullPeers) != 0 && !Quorum.isWon(state.membership, working & ~fullPeers);
     }
 
-    /** Before leaving, the one that holds most is told to stand at once. */
+    /** Sends TimeoutNow to the voter with the highest match index, so that it campaigns as soon as this leader has stepped down. */
     void nameSuccessor() {
         int best = RaftState.NONE;
         for (long rest = state.membership.voters() & ~(1L << state.selfId); rest != 0; rest &= rest - 1) {
@@ -449,7 +477,7 @@ final class Leader {
         return Proposal.ACCEPTED;
     }
 
-    /** CheckQuorum (§6.2): counts this member as heard now, and returns whether a quorum was heard within the longest election timeout. */
+    /** CheckQuorum (§6.2): returns true if a quorum, counting this member, has responded within the maximum election timeout. */
     boolean checkQuorum() {
         heardNs[state.selfId] = state.nowNs;
         return state.nowNs - state.quorum.reached(state.membership, heardNs) <= state.settings.electionTimeoutMaxNs();

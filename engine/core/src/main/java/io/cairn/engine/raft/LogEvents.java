@@ -1,12 +1,13 @@
 package io.cairn.engine.raft;
 
 /**
- * How the owner of a {@link RaftCore} reports changes of its log: appends, truncations, installed snapshots and completed fsyncs.
+ * The methods through which the owner of a {@link RaftCore} reports changes to its log: appends, truncations, installed snapshots and completed
+ * fsyncs.
  *
- * <p>The owner reports its own disk through {@link #onDurable} exactly as a peer's acknowledgement would be; a completion from before a truncation
- * carries an older generation and is ignored.
+ * <p>A leader treats its own fsync ({@link #onDurable}) like a peer's acknowledgement. An fsync that started before a truncation carries an older log
+ * generation and is ignored.
  *
- * <p>Owner thread: that of the core.
+ * <p>Must be called on the thread that drives the core.
  */
 public final class LogEvents {
     private final RaftState state;
@@ -32,9 +33,9 @@ public final class LogEvents {
     }
 
     /**
-     * The owner appended an entry of the current term as leader. The first one of a term is the empty entry of {@link RaftCore#isNoOpDue()}.
+     * Reports that the leader appended one entry of the current term. The first entry of a term is the no-op entry ({@link RaftCore#isNoOpDue()}).
      *
-     * @param index its index, one after the last.
+     * @param index the index of the new entry, which must be the last index + 1.
      */
     public void onAppended(final long index) {
         RaftState.check(state.isLeader(), "only a leader appends");
@@ -43,11 +44,7 @@ public final class LogEvents {
         leader.onAppended(index);
     }
 
-    /**
-     * As {@link #onAppended(long)} for a run of entries that ends at {@code index}.
-     *
-     * @param index last index appended, greater than the last known one.
-     */
+    /** Reports that the leader appended a batch of entries ending at {@code index}. The term's no-op entry must already be in the log. */
     public void onAppendedUpTo(final long index) {
         RaftState.check(state.isLeader() && !leader.isNoOpDue(), "only a leader appends, and its term's empty entry comes first");
         RaftState.check(index > state.lastIndex, "an append went backwards");
@@ -56,10 +53,10 @@ public final class LogEvents {
     }
 
     /**
-     * The owner appended entries of the message that was answered with {@link Outcome#APPEND}, from {@link #appendFrom()} on; fewer than all of them
-     * where the log has no room now.
+     * Reports that a follower appended entries after {@link Outcome#APPEND}, from {@link #appendFrom()} up to {@code index}. It may append only part
+     * of the message if the log is out of space.
      *
-     * @param start index of the first entry of that term in the log.
+     * @param start the index of the first entry in the log that has the given term.
      */
     public void onEntriesAppended(final long index, final long term, final long start) {
         RaftState.check(!state.isLeader(), "a leader must not append entries of another member");
@@ -74,14 +71,14 @@ public final class LogEvents {
     }
 
     /**
-     * The owner's log had no room for all entries of a message that was answered with {@link Outcome#APPEND}. It offers the message again, which then
-     * counts as news of a leader no more, and which is given up (with {@link Outcome#DONE}) when nothing else is heard of that leader for too long.
+     * Reports that not all entries of a message fitted in the log after {@link Outcome#APPEND}. The owner delivers the message again later. A
+     * redelivery does not reset the election timer, and is dropped with {@link Outcome#DONE} once the timer has expired.
      */
     public void onNoRoom(final Message message) {
         follower.onNoRoom(message);
     }
 
-    /** A configuration entry is in the log: it counts from now on, committed or not (§4.1). */
+    /** Reports that a configuration entry was appended. It takes effect immediately, whether or not it is committed (§4.1). */
     public void onConfigurationAppended() {
         final Membership before = state.membership;
         state.adoptConfiguration();
@@ -96,8 +93,8 @@ public final class LogEvents {
     }
 
     /**
-     * A configuration entry was repaired that is newer than the one in force. Whoever was elected while it was not known may have been by the wrong
-     * majority, and leads no more; it has proposed nothing.
+     * Reports that a configuration entry was repaired. If it is newer than the current configuration, a leader or candidate steps down, because it
+     * may have counted the wrong majority. Such a leader has not proposed anything yet.
      */
     public void onConfigurationRepaired() {
         if (state.log.configurationIndex() <= state.configurationIndex) {
@@ -112,10 +109,10 @@ public final class LogEvents {
     }
 
     /**
-     * The suffix is gone, durably.
+     * Reports that a suffix of the log has been durably truncated.
      *
-     * @param lastIndex     last entry left.
-     * @param logGeneration of the log from now on.
+     * @param lastIndex the index of the last remaining entry.
+     * @param logGeneration the log's generation after the truncation.
      */
     public void onTruncated(final long lastIndex, final long lastTerm, final int logGeneration) {
         RaftState.check(lastIndex >= state.commitIndex, "a committed entry was removed");
@@ -131,11 +128,12 @@ public final class LogEvents {
     }
 
     /**
-     * A snapshot was installed and published, and the log reset or kept behind it (§5.3 of the dissertation, figure 5.3).
+     * Reports that a snapshot was installed and published, and that the log was either reset or kept after the snapshot's index (dissertation §5.3,
+     * figure 5.3).
      *
-     * @param snapshotIndex last entry it includes.
-     * @param lastIndex     last entry of the log now; the snapshot's where nothing was kept.
-     * @param logGeneration of the log from now on.
+     * @param snapshotIndex the last index that the snapshot includes.
+     * @param lastIndex the last index of the log; equal to {@code snapshotIndex} if no entries were kept.
+     * @param logGeneration the log's generation after the installation.
      */
     public void onSnapshotInstalled(final long snapshotIndex, final long lastIndex, final long lastTerm, final int logGeneration) {
         RaftState.check(lastIndex >= snapshotIndex, "the log ends before the snapshot that was installed");
@@ -143,7 +141,8 @@ public final class LogEvents {
             snapshotIndex >= state.commitIndex || repair.index() > 0 && repair.index() <= snapshotIndex,
             "a snapshot behind what is committed was installed");
         if (state.isLeader() && leader.isNoOpDue() || state.role == Role.CANDIDATE && lastIndex < state.lastIndex) {
-            // It repaired, and what was damaged may be gone with the old log by now. Or: the votes that were asked for were for a longer log.
+            // A repairing leader steps down because its damaged entries may have been discarded with the old log. A candidate steps down because it
+            // requested votes for a longer log than it has now.
             roles.stepDown();
         }
         RaftState.check(!state.isLeader() && !follower.isBusy(),
@@ -160,11 +159,11 @@ public final class LogEvents {
     }
 
     /**
-     * This member holds everything up to {@code index} by its durability level.
+     * Reports that all entries up to {@code index} are durable, by this member's durability level.
      *
-     * @param index         highest index covered; clipped to the log's end.
-     * @param logGeneration of the log when it was forced: one from before a cut says nothing about the entries that came after it.
-     * @return true when the commit index moved.
+     * @param index the highest durable index; capped at the end of the log's intact prefix.
+     * @param logGeneration the log's generation when the fsync started. An fsync from before a truncation does not cover entries appended after it.
+     * @return true if the commit index advanced.
      */
     public boolean onDurable(final long index, final int logGeneration) {
         final long held = Math.min(Math.min(index, state.lastIndex), state.log.faultyFrom(0) - 1);
@@ -184,26 +183,26 @@ public final class LogEvents {
     }
 
     /**
-     * The owner's disk has no room for an entry of this leader. Everything that was appended must have been reported.
+     * Reports that the leader's disk has no space for the next entry. All earlier appends must have been reported.
      *
-     * @return true when somebody else is to lead: refuse as a member that does not lead. False when this member leads on, or is the only voter, which
-     *     {@linkplain RaftCore#isReadOnly() answers reads alone} where its term's empty entry has no room.
+     * @return true if this member is giving up leadership, so the command should be rejected as by a non-leader. False if it stays leader; a sole
+     *     voter {@linkplain RaftCore#isReadOnly() serves only reads} if its no-op entry does not fit.
      */
     public boolean onLogFull() {
         return fullDisk.onRefused();
     }
 
-    /** @return first entry to append of the message answered with {@link Outcome#APPEND}. */
+    /** Returns the index of the first entry that the owner must append after {@link Outcome#APPEND}. */
     public long appendFrom() {
         return follower.appendFrom();
     }
 
-    /** @return last entry of that message. */
+    /** Returns the index of the last entry that the owner may append after {@link Outcome#APPEND}. */
     public long appendTo() {
         return follower.offeredIndex();
     }
 
-    /** @return first entry to remove after {@link Outcome#TRUNCATE}. */
+    /** Returns the index of the first entry that the owner must remove after {@link Outcome#TRUNCATE}. */
     public long truncateFrom() {
         return follower.truncateFrom();
     }

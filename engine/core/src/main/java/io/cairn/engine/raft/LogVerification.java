@@ -1,17 +1,18 @@
 package io.cairn.engine.raft;
 
 /**
- * A member that acknowledges entries before their fsync cannot tell after an unclean stop whether it still has them. Its log is <i>unverified</i>:
- * it follows, votes and campaigns, but its vote counts only if every voter takes part ({@link Quorum#isElected}). The log is verified when
- *
+ * Tracks whether a restarted member still has all entries that it acknowledged. A member that acknowledges entries before their fsync cannot know
+ * this after an unclean stop, so its log is <i>unverified</i>. It still follows, votes and campaigns, but its vote counts only if every voter takes
+ * part ({@link Quorum#isElected}). The log becomes verified in any of these cases:
  * <ul>
- *   <li>the member leads and has committed an entry, because it was elected with all committed entries;</li>
- *   <li>it holds an entry of the leader of a later term, which follows everything that was committed before; or</li>
- *   <li>it holds the log of the leader of its old term up to where that log ended after the restart. It cannot have acknowledged more.</li>
+ * <li>The member is leader and has committed an entry of its term. It was elected with all committed entries.</li>
+ * <li>It has an entry from the leader of a later term. All previously committed entries precede that entry.</li>
+ * <li>The term has not changed, and it has the leader's log up to the last index that the leader reported after the restart. It cannot have
+ * acknowledged more than that.</li>
  * </ul>
  *
- * <p>The last case spares the cluster an election whenever a follower is killed. The nonce keeps an answer from before the restart from counting. The
- * request is repeated until the log is verified, because a delayed acknowledgement from before the restart can raise the leader's match index again.
+ * <p>The last case avoids an election each time a follower is killed. A nonce prevents a response from before the restart from counting. The request
+ * is repeated until the log is verified, because a delayed acknowledgement from before the restart can raise the leader's match index again.
  */
 final class LogVerification {
     private static final long UNKNOWN = Long.MAX_VALUE;
@@ -58,7 +59,10 @@ final class LogVerification {
         return state.term == startTerm ? follower.acknowledgedIndex() >= neededIndex : follower.isCaughtUpWithTerm();
     }
 
-    /** The log of a leader only grows once the first entry of its term is in it. */
+    /**
+     * Answers a VERIFY request with the leader's last index. The leader waits until its no-op entry is appended, because only then is its log sure
+     * not to shrink.
+     */
     int onRequest(final Message message) {
         if (!state.isLeader() || leader.isNoOpDue() || !state.membership.isMember(message.from)) {
             return Outcome.IGNORED;

@@ -1,6 +1,9 @@
 package io.cairn.engine.raft;
 
-/** Whether a member is ready for requests and counts towards the quorum, or else why not. The ordinal is published as a counter: only append. */
+/**
+ * Whether a member is ready for requests and counts towards the quorum, and if not, why. The ordinal is published as a counter, so add new constants
+ * only at the end.
+ */
 public enum MemberCondition {
     READY(""),
     NO_LEADER("this member knows no leader"),
@@ -20,7 +23,7 @@ public enum MemberCondition {
         this.text = text;
     }
 
-    /** @return one line for an operator; empty for {@link #READY}. */
+    /** Returns a one-line explanation for operators, or an empty string for {@link #READY}. */
     public String text() {
         return text;
     }

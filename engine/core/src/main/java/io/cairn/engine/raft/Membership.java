@@ -3,21 +3,22 @@ package io.cairn.engine.raft;
 import java.util.Arrays;
 
 /**
- * The members, by id and by what they are: voters; during a joint change (dissertation §4.3) the outgoing voters as well; learners, which receive
- * the log and are counted nowhere; and, while members that are to vote still catch up as learners (§4.2.1), the target of the change. Each member
- * may have an incarnation: the identity of the directory it was admitted with.
+ * The voters and learners of a cluster. During joint consensus (dissertation §4.3) it also holds the outgoing voters. While new voters catch up as
+ * learners (§4.2.1), the membership is <i>staging</i> and also holds the target of the change. Learners receive the log but count in no quorum. Each
+ * member may have an incarnation: the id of the data directory that it was admitted with.
  *
- * <p>Immutable. Sets are bit masks by member id, so that equal memberships are equal on every replica, whatever the order they were given in.
+ * <p>Immutable. Sets are bit masks by member id, so memberships compare equal on every replica regardless of the order in which members were listed.
+ * A change passes through these steps:
  *
  * <pre>
- *   settled {voters}                       change(voters', learners') begins with
- *     └─ newcomers: staging {voters, learners + newcomers, target}     the leader waits until they have caught up
- *     └─ joint {voters', outgoing = voters}                            both majorities decide
- *          └─ settled {voters', learners'}                             left by itself, once the joint one is committed
+ *  stable {voters}
+ *    └─ staging {voters, learners + new voters, target}   only if voters are added; lasts until they have caught up
+ *    └─ joint {voters', outgoing = voters}                decisions need both majorities
+ *         └─ stable {voters', learners'}                  appended by the leader once the joint entry is committed
  * </pre>
  */
 public final class Membership {
-    /** Ids are 0 to this − 1. More voters make no quorum faster and every round larger. */
+    /** The maximum number of members; ids range from 0 to this value − 1. More voters would only add messages to every round. */
     public static final int MEMBERS_MAX = 32;
 
     private static final long[] NO_INCARNATIONS = new long[MEMBERS_MAX];
@@ -61,33 +62,24 @@ public final class Membership {
         this.incarnations = incarnations;
     }
 
-    /**
-     * A settled membership.
-     *
-     * @param voters ids of the members that vote; at least one, no duplicates.
-     */
+    /** Creates a membership of voters only. There must be at least one id, and no duplicates. */
     public static Membership of(final int... voters) {
         return new Membership(mask(voters), 0, 0, 0, 0, NO_INCARNATIONS);
     }
 
     /**
-     * A membership with outgoing voters (joint) and learners.
+     * Creates a membership that may be joint and may have learners.
      *
-     * @param voters   incoming voters, at least one.
-     * @param outgoing outgoing voters; empty when the membership is settled.
-     * @param learners members that receive the log; none of the incoming voters. One of the outgoing ones becomes a learner when it leaves.
+     * @param voters the incoming voters; at least one.
+     * @param outgoing the outgoing voters; empty if the membership is not joint.
+     * @param learners must not overlap the incoming voters. An outgoing voter listed here becomes a learner when joint consensus ends.
      */
     public static Membership joint(final int[] voters, final int[] outgoing, final int[] learners) {
         return new Membership(mask(voters), mask(outgoing), mask(learners), 0, 0, NO_INCARNATIONS);
     }
 
     /**
-     * Any membership, as it was stored.
-     *
-     * @param voters         mask of the (incoming) voters.
-     * @param target         mask of the voters to be, while staging.
-     * @param targetLearners mask of the learners to be, while staging.
-     * @return the membership, without incarnations.
+     * Recreates a membership, without incarnations, from its stored bit masks. {@code target} and {@code targetLearners} are 0 unless it is staging.
      */
     public static Membership ofMasks(
         final long voters, final long outgoing, final long learners, final long target, final long targetLearners) {
@@ -108,11 +100,7 @@ public final class Membership {
         return mask;
     }
 
-    /**
-     * Name the directory that a member was admitted with.
-     *
-     * @param incarnation of its directory; 0 for none.
-     */
+    /** Returns a copy that records the incarnation (data directory id) of a member; 0 means none. */
     public Membership withIncarnation(final int id, final long incarnation) {
         final long[] copy = incarnations.clone();
         copy[id] = incarnation;
@@ -120,14 +108,11 @@ public final class Membership {
     }
 
     /**
-     * First step of a change to other voters and learners.
+     * Returns the first step of a change to the given bit masks of voters and learners.
      *
-     * @param newVoters   mask of the voters to be.
-     * @param newLearners mask of the learners to be.
-     * @return what the configuration entry must say: staging when a voter to be does not vote yet, joint when voters only leave, settled when
-     *     the voters stay what they are.
-     * @throws IllegalArgumentException when no voter would be left, or a member would be both.
-     * @throws IllegalStateException    when this membership is joint.
+     * @return a staging membership if voters are added, a joint one if voters are only removed, and the final one if the voters do not change.
+     * @throws IllegalArgumentException if no voter would remain, or a member would be both voter and learner.
+     * @throws IllegalStateException if this membership is joint.
      */
     public Membership change(final long newVoters, final long newLearners) {
         if (isJoint()) {
@@ -145,32 +130,32 @@ public final class Membership {
         return new Membership(voters, 0, (newVoters | newLearners | learners) & ~voters, newVoters, newLearners, incarnations);
     }
 
-    /** @return second step: the joint membership, once every voter to be has caught up. */
+    /** Returns the joint membership that follows staging, once all new voters have caught up. */
     Membership enterJoint() {
         return new Membership(target, voters, targetLearners, 0, 0, incarnations);
     }
 
-    /** @return last step: the incoming voters alone. */
+    /** Returns the final membership that follows joint consensus, without the outgoing voters. */
     Membership leaveJoint() {
         return new Membership(voters, 0, learners, 0, 0, incarnations);
     }
 
-    /** @return true while two majorities are needed. */
+    /** Returns true during joint consensus, when decisions need a majority of both the old and the new voters. */
     public boolean isJoint() {
         return outgoing != 0;
     }
 
-    /** @return true while voters to be catch up as learners. */
+    /** Returns true while future voters are catching up as learners. */
     public boolean isStaging() {
         return target != 0;
     }
 
-    /** @return true when it votes, in either half of a joint membership. */
+    /** Returns true if the member is a voter, including an outgoing voter during joint consensus. */
     public boolean isVoter(final int id) {
         return has(voters | outgoing, id);
     }
 
-    /** @return true when it receives the log without voting. */
+    /** Returns true if the member receives the log but does not vote. */
     public boolean isLearner(final int id) {
         return has(learners & ~outgoing, id);
     }
@@ -183,37 +168,37 @@ public final class Membership {
         return id >= 0 && id < MEMBERS_MAX && (mask & 1L << id) != 0;
     }
 
-    /** @return mask of the incoming (or settled) voters. */
+    /** Returns the bit mask of the voters; during joint consensus, only the incoming ones. */
     public long voters() {
         return voters;
     }
 
-    /** @return mask of the outgoing voters; 0 when settled. */
+    /** Returns the bit mask of the outgoing voters, or 0 outside joint consensus. */
     public long outgoing() {
         return outgoing;
     }
 
-    /** @return mask of the learners; an outgoing voter among them still votes. */
+    /** Returns the bit mask of the learners. It may include outgoing voters, which still vote until joint consensus ends. */
     public long learners() {
         return learners;
     }
 
-    /** @return mask of the voters to be, while staging; 0 otherwise. */
+    /** Returns the bit mask of the voters after the change that is being staged, or 0 if there is none. */
     public long target() {
         return target;
     }
 
-    /** @return mask of the learners to be, while staging. */
+    /** Returns the bit mask of the learners after the change that is being staged, or 0 if there is none. */
     public long targetLearners() {
         return targetLearners;
     }
 
-    /** @return mask of all members. */
+    /** Returns the bit mask of all voters, outgoing voters and learners. */
     public long members() {
         return voters | outgoing | learners;
     }
 
-    /** @return mask of the members that are members of another membership too, of the same incarnation. */
+    /** Returns the bit mask of the members that are in both memberships with the same incarnation. */
     long sameMembers(final Membership other) {
         long same = members() & other.members();
         for (long rest = same; rest != 0; rest &= rest - 1) {
@@ -225,7 +210,7 @@ public final class Membership {
         return same;
     }
 
-    /** @return the incarnation it was admitted with; 0 for none. */
+    /** Returns the incarnation (data directory id) that a member was admitted with, or 0 if none is recorded. */
     public long incarnation(final int id) {
         return incarnations[id];
     }
@@ -254,7 +239,7 @@ public final class Membership {
             (isStaging() ? " target=" + text(target) : "");
     }
 
-    /** @return the ids of a mask, as in {@code [0, 2]}. */
+    /** Formats a bit mask as a list of member ids, such as {@code [0, 2]}. */
     public static String text(final long mask) {
         final StringBuilder text = new StringBuilder("[");
         for (long rest = mask; rest != 0; rest &= rest - 1) {

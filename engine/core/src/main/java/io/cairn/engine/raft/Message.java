@@ -1,116 +1,111 @@
 package io.cairn.engine.raft;
 
 /**
- * One message between two members, as plain fields: filled by the core for its owner to encode, or by the owner from what arrived. Reused, never
- * kept. The bytes of entries are not part of it: the owner reads and writes them in its log. Fields that a type does not name mean nothing in it.
+ * A Raft message as plain fields. The core fills it in for its owner to encode, or the owner fills it in from a received message. Instances are
+ * reused, so callers must not retain them. Entry payloads are not included: the owner reads and writes them directly in its log. Fields that the
+ * table does not list for a type are undefined.
  *
  * <pre>
- *   type             logIndex, logTerm            other fields
- *   PRE_VOTE         candidate's last entry       voterIncarnation, needsAllVoters
- *   VOTE             candidate's last entry       voterIncarnation, needsAllVoters, isTransfer
- *   *VOTE_RESPONSE   -, term asked for            isGranted, isUnsure
- *   APPEND           entry before the first       commitIndex, readRound, isRepairingLeader
- *   APPEND_RESPONSE  highest entry held           readRound, isUnfit, isVolumeFull
- *   APPEND_REJECTED  hint: entry to try           readRound, refusedIndex
- *   READ             -                            readTicket
- *   READ_RESPONSE    -                            readTicket, commitIndex (the read index)
- *   TIMEOUT_NOW      -                            -
- *   FETCH            entry wanted; term 0: lost   anchorIndex, anchorChain, nonce
- *   FETCH_RESPONSE   entry wanted                 fetchResult, isVerified, nonce
- *   VERIFY           sender's last entry, -       nonce
- *   VERIFY_RESPONSE  leader's last entry, -       nonce
+ *  type             logIndex, logTerm               other fields
+ *  PRE_VOTE         candidate's last entry          voterIncarnation, needsAllVoters
+ *  VOTE             candidate's last entry          voterIncarnation, needsAllVoters, isTransfer
+ *  *VOTE_RESPONSE   -, term of an abstention        isGranted, isUnsure
+ *  APPEND           prevLogIndex, prevLogTerm       commitIndex, readRound, isRepairingLeader
+ *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull
+ *  APPEND_REJECTED  hint: entry to probe next       readRound, refusedIndex
+ *  READ             -                               readTicket
+ *  READ_RESPONSE    -                               readTicket, commitIndex (the read index)
+ *  TIMEOUT_NOW      -                               -
+ *  FETCH            wanted entry; term 0 if lost    anchorIndex, anchorChain, nonce
+ *  FETCH_RESPONSE   wanted entry                    fetchResult, isVerified, nonce
+ *  VERIFY           sender's last entry, -          nonce
+ *  VERIFY_RESPONSE  leader's last entry, -          nonce
  * </pre>
  */
 public final class Message {
-    /** Would you vote for me in this term? Binds nobody (dissertation §9.6). */
+    /** PreVote (dissertation §9.6): asks whether the receiver would grant its vote in the given term. It changes no hard state. */
     public static final int PRE_VOTE = 1;
-    /** Answer to {@link #PRE_VOTE}. */
     public static final int PRE_VOTE_RESPONSE = 2;
-    /** RequestVote (§3.4). */
+    /** RequestVote (dissertation §3.4). */
     public static final int VOTE = 3;
-    /** Answer to {@link #VOTE}. */
     public static final int VOTE_RESPONSE = 4;
-    /** AppendEntries, with entries or (heartbeat) without (§3.5). */
+    /** AppendEntries (dissertation §3.5). Without entries it is a heartbeat. */
     public static final int APPEND = 5;
-    /** Everything up to an index is held, by the durability level of the one who says so. */
+    /** Acknowledges that the log matches the leader's up to an index and is durable, by the sender's durability level. */
     public static final int APPEND_RESPONSE = 6;
-    /** The entry before the first does not match, or the term is over. */
+    /** Rejects an AppendEntries message because the consistency check failed or its term is stale. */
     public static final int APPEND_REJECTED = 7;
-    /** A follower asks for a read index (§6.4). */
+    /** A follower's ReadIndex request to the leader (dissertation §6.4). */
     public static final int READ = 8;
-    /** Answer to {@link #READ}. */
     public static final int READ_RESPONSE = 9;
-    /** Stand for election at once: leadership is handed over (§3.10). */
+    /** TimeoutNow (dissertation §3.10): makes the target of a leadership transfer campaign immediately. */
     public static final int TIMEOUT_NOW = 10;
-    /** A member whose record of an entry is damaged asks for it, in any role, of a member in any role (Protocol-Aware Recovery, FAST'18). */
+    /** Requests a copy of an entry that is damaged in the sender's log (Protocol-Aware Recovery, FAST'18). Both members may be in any role. */
     public static final int FETCH = 11;
-    /** Answer to {@link #FETCH}, with records from the wanted one on where they are there. */
+    /** Answers a {@link #FETCH}. If the sender has the requested entry, the response carries records from that entry on. */
     public static final int FETCH_RESPONSE = 12;
     /** A follower that may have lost acknowledged entries asks how much of the leader's log it needs ({@link LogVerification}). */
     public static final int VERIFY = 13;
-    /** Answer to {@link #VERIFY}. */
     public static final int VERIFY_RESPONSE = 14;
 
-    /** Highest nonce; the next one is 0. */
+    /** The highest nonce of a {@link #FETCH}, after which nonces wrap around to 0. */
     public static final long NONCE_MAX = Integer.MAX_VALUE;
 
     private static final Message BLANK = new Message();
 
-    /** One of the types above. */
     public int type;
-    /** Member that says it. */
     public int from;
-    /** Incarnation of the member that says it; 0 when it has none. */
+    /** The incarnation (data directory id) of the sender, or 0 if it has none. */
     public long fromIncarnation;
-    /** Member that it is for. */
     public int to;
-    /** Term of the sender; for PreVote the term it would stand in. */
+    /** The sender's term. In a PreVote request, the term in which the sender would campaign. */
     public long term;
-    /** See the table. */
+    /** With {@link #logTerm}, identifies a log entry. The table in the class comment gives the meaning for each message type. */
     public long logIndex;
-    /** See the table. */
     public long logTerm;
-    /** Highest entry that the sender knows to be committed. */
+    /** The sender's commit index. In a {@link #READ_RESPONSE}, the read index. */
     public long commitIndex;
-    /** First entry of the message that was refused. */
+    /** The prevLogIndex of the AppendEntries message that is being rejected. */
     public long refusedIndex;
-    /** Last entry of the damaged ones, where its chain is known; 0 for none. */
+    /** The last index of the requester's damaged range if the chain checksum at that index is known, or else 0. */
     public long anchorIndex;
-    /** Chain of {@link #anchorIndex}, 32 bits. */
+    /** The 32-bit chain checksum at {@link #anchorIndex}. */
     public long anchorChain;
-    /** Of a question, and of the answers to it; from 0 up to {@link #NONCE_MAX}. */
+    /** Matches a FETCH or VERIFY response to its request. For FETCH it ranges from 0 to {@link #NONCE_MAX}. */
     public long nonce;
-    /** Incarnation of the voter's directory in the candidate's configuration. */
+    /** The incarnation that the candidate's configuration lists for the receiver of a vote request. */
     public long voterIncarnation;
     /** The leader's ReadIndex round; in a response, the latest one that the follower has seen. */
     public long readRound;
-    /** Identifies a follower's read. */
+    /** Identifies a follower's ReadIndex request. The leader echoes it in the response. */
     public long readTicket;
-    /** A {@link Fetched}. */
+    /** The result of a repair request: one of the {@link Fetched} constants. */
     public int fetchResult;
-    /** The election is a leadership transfer: vote although a leader is heard. */
+    /** True if a leadership transfer started the election. The receiver then votes even if it is in contact with a leader. */
     public boolean isTransfer;
-    /** The vote is given. */
     public boolean isGranted;
-    /** The sender won the election, and repairs its log before it proposes anything. */
+    /** True if the sender won the election but is still repairing its log, and has not proposed anything. */
     public boolean isRepairingLeader;
-    /** The records are proved to be the wanted entries. */
+    /** True if the sender has verified that the attached records are the requested entries. */
     public boolean isVerified;
-    /** The voter may lack entries that it acknowledged. Without {@link #isGranted} it abstains: it cannot vote, and its log is no longer. */
+    /**
+     * True if the voter may have lost entries that it acknowledged. Without {@link #isGranted} this is an abstention: the sender cannot vote, but the
+     * candidate's log is at least as up to date as its own.
+     */
     public boolean isUnsure;
-    /** The sender should not be given leadership. */
+    /** True if the sender is sick, recently recovered or shutting down, and should not become leader. */
     public boolean isUnfit;
-    /** The sender has no room for commands that may add to the state. Releases below feature level 3 neither set nor read it. */
+    /** True if the sender has no disk space for commands that may grow the state. Releases below feature level 3 neither set nor read this flag. */
     public boolean isVolumeFull;
-    /** The candidate had a majority in its last round, and failed only because not every voter took part. */
+    /** True if the candidate had a majority in its previous round, and failed only because not every voter took part. */
     public boolean needsAllVoters;
 
-    /** Forget everything. */
+    /** Resets all fields to zero. */
     Message blank() {
         return copyFrom(BLANK);
     }
 
-    /** @return the field of this type that travels as {@code context}. */
+    /** Returns the value of the wire field {@code context}, which holds a different field for each message type. */
     public long wireContext() {
         return switch (type) {
             case PRE_VOTE, VOTE -> voterIncarnation;
@@ -123,17 +118,12 @@ public final class Message {
         };
     }
 
-    /** @return the field of this type that travels as {@code flags}; a type has at most one. */
+    /** Returns the value of the wire field {@code flags}, which carries at most one of these booleans for each message type. */
     public boolean wireFlag() {
         return isTransfer || isGranted || isRepairingLeader || isVerified || isUnfit;
     }
 
-    /**
-     * Sets the fields that share a place on the wire, according to {@link #type}.
-     *
-     * @param context see {@link #wireContext()}.
-     * @param flag    see {@link #wireFlag()}.
-     */
+    /** Decodes the shared wire fields according to {@link #type}. This is the inverse of {@link #wireContext()} and {@link #wireFlag()}. */
     public void fromWire(final long context, final boolean flag) {
         voterIncarnation = type == PRE_VOTE || type == VOTE ? context : 0;
         readRound = type == APPEND || type == APPEND_RESPONSE || type == APPEND_REJECTED ? context : 0;
@@ -148,7 +138,6 @@ public final class Message {
         nonce = type == VERIFY || type == VERIFY_RESPONSE ? context : nonce;
     }
 
-    /** Take over another message's fields. */
     public Message copyFrom(final Message other) {
         type = other.type;
         from = other.from;

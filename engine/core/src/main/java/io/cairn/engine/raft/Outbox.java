@@ -1,9 +1,9 @@
 package io.cairn.engine.raft;
 
 /**
- * What is to be said to each peer, apart from AppendEntries: at most one message of each type, the latest. Saying the latest twice or the one
- * before it never does no harm, so nothing queues. While a promise is being stored only requests for votes are handed out, which bind nobody:
- * persist before send, by structure.
+ * The pending messages for each peer, other than AppendEntries. Only the latest message of each type is kept: Raft tolerates duplicated and lost
+ * messages, so no queue is needed. While the hard state is being persisted, only RequestVote is released, which commits the sender to nothing. This
+ * enforces the rule that the hard state is persisted before any message that depends on it.
  */
 final class Outbox {
     private static final int NOTHING = 0;
@@ -11,7 +11,7 @@ final class Outbox {
     private final RaftState state;
     private final Slot[] slots = new Slot[Membership.MEMBERS_MAX];
 
-    /** The messages for one peer. */
+    /** The pending messages for one peer. {@code due} has one bit per message type. */
     private static final class Slot {
         int due;
         long preVoteTerm;
@@ -19,7 +19,7 @@ final class Outbox {
         long preVoteResponseTerm;
         boolean preVoteGranted;
         boolean voteGranted;
-        /** The term of the last request if this member abstains, else 0. */
+        /** The term of the peer's last PreVote request if this member abstains from it, or else 0. */
         long preVoteAbstainedTerm;
         long voteAbstainedTerm;
         boolean isPreVoteUnsure;
@@ -45,7 +45,7 @@ final class Outbox {
         return 1 << type;
     }
 
-    /** A new term or role: what was to be said in the old one is void. */
+    /** Drops all pending messages, which become obsolete when the term or role changes. */
     void clear() {
         for (final Slot slot : slots) {
             slot.due = NOTHING;
@@ -115,16 +115,14 @@ final class Outbox {
     }
 
     /**
-     * The next message that is due to a peer.
+     * Fills in the next pending message for a peer. Returns false if there is none.
      *
-     * @param peer        addressed.
-     * @param acknowledge what {@link Message#APPEND_RESPONSE} says.
-     * @param heardRound  read round that its answers carry.
-     * @return false when there is none.
+     * @param acknowledge the index to send in an {@link Message#APPEND_RESPONSE}.
+     * @param heardRound the ReadIndex round to echo in AppendEntries responses.
      */
     boolean fill(final int peer, final long acknowledge, final long heardRound, final Message out) {
         final Slot slot = slots[peer];
-        // A request for votes binds nobody.
+        // Only RequestVote may be sent before the hard state is persisted; Elections explains why that is safe.
         final int due = state.promisePending ? slot.due & bit(Message.VOTE) : slot.due;
         if (due == NOTHING) {
             return false;
@@ -186,7 +184,7 @@ final class Outbox {
         out.logTerm = state.lastTerm;
     }
 
-    /** It is on its way. */
+    /** Marks a message as sent, so that it is no longer pending. */
     void sent(final Message message) {
         slots[message.to].due &= ~bit(message.type);
     }

@@ -1,24 +1,28 @@
 package io.cairn.engine.raft;
 
-/**
- * What {@link RaftCore#onMessage} made of a message, and what its owner has to do about it.
- */
+/** The results of {@link RaftCore#onMessage}, which tell the owner of the core what to do next. */
 public final class Outcome {
-    /** It says nothing to this member. */
+    /** The message was stale, invalid or irrelevant. No action is needed. */
     public static final int IGNORED = 0;
-    /** A promise is being stored or the log is being cut: offer the message again afterwards, or drop it, its sender repeats it. */
+    /** The core is persisting its hard state or truncating the log. Deliver the message again later, or drop it; the sender retries. */
     public static final int BUSY = 1;
-    /** Taken. */
+    /** The message was processed. No action is needed. */
     public static final int DONE = 2;
-    /** Append its entries from {@link LogEvents#appendFrom()} on, as many as fit, then say {@link LogEvents#onEntriesAppended}. */
+    /**
+     * The owner must append as many of the message's entries as fit, from {@link LogEvents#appendFrom()} on, then call
+     * {@link LogEvents#onEntriesAppended}.
+     */
     public static final int APPEND = 3;
     /**
-     * Remove the entries from {@link LogEvents#truncateFrom()} on, durably, then say {@link LogEvents#onTruncated}; offer the message again
-     * afterwards, or drop it.
+     * The owner must durably truncate the log from {@link LogEvents#truncateFrom()} on, then call {@link LogEvents#onTruncated}. It may then deliver
+     * the message again or drop it.
      */
     public static final int TRUNCATE = 4;
 
-    /** Write its records back into the log, from {@link Message#logIndex} on, as many as fit, then say {@link Repair#onWritten}. */
+    /**
+     * The owner must write the message's records over the damaged ones, from {@link Message#logIndex} on and as many as fit, then call
+     * {@link Repair#onWritten}.
+     */
     public static final int REPAIR = 5;
 
     private Outcome() {

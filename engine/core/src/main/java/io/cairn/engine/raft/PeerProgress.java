@@ -1,47 +1,48 @@
 package io.cairn.engine.raft;
 
 /**
- * What a leader knows of one peer, and what is on its way to it. The ring of messages in flight has a fixed size. Owner: the thread of the core.
+ * The leader's view of one peer's replication progress, like {@code Progress} in etcd's raft. In-flight messages are tracked in a fixed-size ring.
+ * Owned by the thread that drives the core.
  *
  * <pre>
- *   PROBE ──acknowledged──► REPLICATE ──refused, or lost──► PROBE      one message at a time; as many as fit
- *     └──entries needed are compacted──► SNAPSHOT ──installed, or failed──► PROBE
+ *  PROBE ──acknowledged──► REPLICATE ──message rejected or lost──► PROBE
+ *    └──needed entries are compacted──► SNAPSHOT ──installed or failed──► PROBE
  * </pre>
  */
 public final class PeerProgress {
-    /** Where the logs match is not known: one message at a time. */
+    /** The peer's match index is unknown, so the leader sends one AppendEntries message at a time. */
     public static final int PROBE = 0;
-    /** It is: entries go out as they come in, without waiting. */
+    /** The peer's match index is known, so the leader pipelines entries up to the in-flight limit. */
     public static final int REPLICATE = 1;
-    /** It needs a snapshot first. */
+    /** The peer needs compacted entries, so it must install a snapshot before replication continues. */
     public static final int SNAPSHOT = 2;
     private static final double NS_PER_SECOND = 1e9;
-    /** Four milliseconds each: what a link and a core are taken for at a time. */
+    /** Limits each message to a throttled peer to about 4 ms of its rate, so that no message occupies the link or a core for long. */
     private static final int PIECES_PER_SECOND = 256;
-    /** So often doubled, a pace is none. */
+    /** The number of catch-up rounds after which the rate limit stops doubling. By then it is effectively unlimited. */
     private static final int ROUNDS_PACED = 20;
 
     int state;
-    /** Highest index known to be held, by the peer's durability level. */
+    /** The highest index known to be replicated on the peer, by the peer's durability level. */
     long match;
-    /** Next index to send. */
+    /** The index of the next entry to send to the peer. */
     long next;
-    /** Commit index last told. */
+    /** The highest commit index sent to the peer. */
     long commitSent;
-    /** It was not told for a while. */
+    /** True if a commit index update has waited until the next clock tick, and must now be sent even without entries. */
     boolean commitDue;
     boolean heartbeatDue;
     boolean probeSent;
     boolean snapshotSending;
     long snapshotIndex;
-    /** Rounds of catching up (§4.2.1): a round ends when all is held that the leader had when it began. */
+    /** The leader's last index at the start of the current catch-up round (§4.2.1). The round ends when the peer's match index reaches it. */
     long roundTarget;
     long roundStartNs;
     boolean caughtUp;
-    /** Its last acknowledgement said that it should not lead. */
+    /** True if the peer's latest acknowledgement reported that it should not become leader. */
     boolean isUnfit;
     int rounds;
-    /** Until then it is sent no entries: what it was sent is to take so long. */
+    /** A throttled peer is sent no entries before this time. */
     long pausedUntilNs;
 
     private final long[] sentIndex;
@@ -57,7 +58,7 @@ public final class PeerProgress {
         this.bytesMax = bytesMax;
     }
 
-    /** A leader begins, or a member is new. */
+    /** Resets the progress when a leader's term starts or the peer joins the cluster. */
     void reset(final long lastIndex, final long nowNs) {
         match = 0;
         commitSent = 0;
@@ -72,12 +73,12 @@ public final class PeerProgress {
         probe(lastIndex + 1);
     }
 
-    /** @return true when it does not know of the commit of entries that it holds. */
+    /** Returns true if the peer has entries that are committed, but has not been sent that commit index yet. */
     boolean lacksCommit(final long commitIndex) {
         return commitSent < Math.min(commitIndex, match);
     }
 
-    /** A message said it. */
+    /** Records the commit index of a message that was sent to the peer. */
     void commitTold(final long commitIndex) {
         commitSent = Math.max(commitSent, commitIndex);
         commitDue = false;
@@ -99,7 +100,9 @@ public final class PeerProgress {
         snapshotIndex = 0;
     }
 
-    /** An acknowledgement below what was asked about is true and proves nothing about the rest: the probe goes on. */
+    /**
+     * Switches to pipelined replication. The acknowledgement must cover the probed index; a lower one proves nothing about the entries in between.
+     */
     private void replicate() {
         probe(next);
         state = REPLICATE;
@@ -114,10 +117,9 @@ public final class PeerProgress {
     }
 
     /**
-     * What was sent is to take as long as it does at a pace, doubled in each round.
+     * Pauses replication for the time that {@code length} bytes take at the catch-up rate, which doubles in each round.
      *
-     * @param bytesPerSecond of the first round; 0 for none.
-     * @param nowNs          monotonic time.
+     * @param bytesPerSecond the rate in the first round, or 0 for no limit.
      */
     void pace(final long length, final long bytesPerSecond, final long nowNs) {
         if (bytesPerSecond > 0) {
@@ -127,10 +129,10 @@ public final class PeerProgress {
     }
 
     /**
-     * A pace in few large pieces is none: whoever shares link, disk and cores with the peer waits for each piece.
+     * Returns the maximum number of entry bytes per message at the catch-up rate, at least 1. Large messages would defeat the throttle, because each
+     * one stalls everything that shares the peer's link, disk and cores.
      *
-     * @param bytesPerSecond of the first round; 0 for none.
-     * @return most bytes of entries that a message is to carry at that pace, 1 at least.
+     * @param bytesPerSecond the rate in the first round, or 0 for no limit.
      */
     int pieceBytesMax(final long bytesPerSecond) {
         return bytesPerSecond > 0 ? (int)Math.max(1, Math.min(Integer.MAX_VALUE, paced(bytesPerSecond) / PIECES_PER_SECOND)) : Integer.MAX_VALUE;
@@ -153,7 +155,7 @@ public final class PeerProgress {
         }
     }
 
-    /** The peer holds everything up to an index that the leader has. */
+    /** Records that the peer's log matches the leader's up to {@code index}, and frees the in-flight messages up to that index. */
     void acknowledged(final long index) {
         match = Math.max(match, index);
         while (count > 0 && sentIndex[head] <= match) {
@@ -167,12 +169,17 @@ public final class PeerProgress {
         next = Math.max(next, match + 1);
     }
 
-    /** @return whether the refusal of an entry says something new. A peer that has lost what it acknowledged says so separately. */
+    /**
+     * Returns true unless a rejection is stale. A rejection at or below the match index is always stale, because a peer reports lost entries with
+     * VERIFY instead.
+     */
     boolean isFresh(final long refusedIndex) {
         return refusedIndex > match && (state == REPLICATE || state == PROBE && refusedIndex == next - 1);
     }
 
-    /** Are the rounds of catching up short enough that the peer would not hold up commits? */
+    /**
+     * Tracks catch-up rounds (§4.2.1). The peer is caught up if it completes a round within {@code roundMaxNs}, so that it would not delay commits.
+     */
     void followRounds(final long lastIndex, final long nowNs, final long roundMaxNs) {
         if (match >= roundTarget) {
             caughtUp = state == REPLICATE && nowNs - roundStartNs <= roundMaxNs;
@@ -184,12 +191,12 @@ public final class PeerProgress {
         }
     }
 
-    /** @return {@link #PROBE}, {@link #REPLICATE} or {@link #SNAPSHOT}. */
+    /** Returns {@link #PROBE}, {@link #REPLICATE} or {@link #SNAPSHOT}. */
     public int state() {
         return state;
     }
 
-    /** @return highest index known to be held, by the peer's durability level. */
+    /** Returns the highest index known to be replicated on the peer, by the peer's durability level. */
     public long match() {
         return match;
     }
@@ -198,42 +205,38 @@ public final class PeerProgress {
         return heartbeatDue;
     }
 
-    /** @return true if it would not hold up commits. */
+    /** Returns true if the peer is replicating and close enough to the leader that it would not delay commits. */
     public boolean keepsUp(final long commitIndex) {
         return state == REPLICATE && (caughtUp || match >= commitIndex);
     }
 
-    /** @return true if it holds what the leader had at some time since then, or the term is younger, and it needs no snapshot. */
+    /** Returns true if the peer needs no snapshot, and has either completed a catch-up round or had its progress reset since {@code sinceNs}. */
     public boolean hasCaughtUpSince(final long sinceNs) {
         return state != SNAPSHOT && roundStartNs - sinceNs >= 0;
     }
 
-    /** @return true if it is sick, has just recovered or is shutting down. */
+    /** Returns true if the peer reported that it is sick, has just recovered or is shutting down. */
     public boolean isUnfit() {
         return isUnfit;
     }
 
-    /** @return messages with entries that are on their way. */
+    /** Returns the number of unacknowledged AppendEntries messages that carry entries. */
     public int inFlight() {
         return count;
     }
 
-    /** @return true when it needs entries that the leader has no more, and no snapshot is on its way. */
+    /** Returns true if the peer needs entries that the leader has compacted, and no snapshot is being sent to it yet. */
     public boolean isSnapshotDue() {
         return state == SNAPSHOT && !snapshotSending;
     }
 
-    /**
-     * A snapshot is being sent.
-     *
-     * @param index last entry it includes.
-     */
+    /** Records that a snapshot that includes the entries up to {@code index} is being sent to the peer. */
     public void onSnapshotStarted(final long index) {
         snapshotSending = true;
         snapshotIndex = index;
     }
 
-    /** It did not get there: look again what the peer needs. */
+    /** Returns to probing after a failed snapshot transfer, to find out again what the peer needs. */
     public void onSnapshotFailed() {
         if (state == SNAPSHOT) {
             probe(next);

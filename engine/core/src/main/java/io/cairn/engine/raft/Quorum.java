@@ -1,42 +1,36 @@
 package io.cairn.engine.raft;
 
 /**
- * Majorities over a {@link Membership}, of both halves where it is joint (dissertation §4.3). Pure arithmetic; the scratch array makes an instance
- * belong to one thread.
+ * Quorum arithmetic for a {@link Membership}. A joint membership needs a majority of both the old and the new voters (dissertation §4.3). Not
+ * thread-safe, because an instance has a scratch array.
  */
 final class Quorum {
     private final long[] scratch = new long[Membership.MEMBERS_MAX];
 
     /**
-     * The highest value that a quorum has reached: the commit rule, the confirmation of read rounds and the time since which a quorum was heard
-     * are all this question.
+     * Returns the highest value that a quorum has reached. Used for the commit index, ReadIndex rounds and CheckQuorum.
      *
-     * @param membership who counts.
-     * @param values     what each has reached, by member id.
+     * @param values the value that each member has reached, by member id.
      */
     long reached(final Membership membership, final long[] values) {
         final long incoming = majority(membership.voters(), values);
         return membership.isJoint() ? Math.min(incoming, majority(membership.outgoing(), values)) : incoming;
     }
 
-    /**
-     * Whether the granted votes win.
-     *
-     * @param membership who counts.
-     * @param granted    mask by member id.
-     * @return true with a majority (of both halves, when joint).
-     */
+    /** Returns true if the members in the bit mask {@code granted} form a quorum. */
     static boolean isWon(final Membership membership, final long granted) {
         return isMajority(membership.voters(), granted) && (!membership.isJoint() || isMajority(membership.outgoing(), granted));
     }
 
     /**
-     * Whether an election is won in which some voters may have lost entries that they acknowledged. Either the others are a majority by themselves,
-     * or every voter has taken part: then the candidate's log was compared with every log that could still hold a committed entry.
+     * Returns true if a candidate has won an election in which some voters may have lost acknowledged entries. It needs either a majority of voters
+     * with verified logs, or a majority together with a vote or abstention from every other voter. In the second case its log was compared with every
+     * log that could still hold a committed entry.
      *
-     * @param granted   mask of the members that gave their vote.
-     * @param unsure    those of them whose log is unverified.
-     * @param abstained mask of the members that have no vote because they are known to have lost entries, and whose log is no longer.
+     * @param granted bit mask of the members that granted their vote.
+     * @param unsure bit mask of the granting members whose log is unverified.
+     * @param abstained bit mask of the members that cannot vote because they have lost entries, and whose log is not more up to date than the
+     *     candidate's.
      */
     static boolean isElected(final Membership membership, final long granted, final long unsure, final long abstained) {
         return isElectedBy(membership.voters(), granted, unsure, abstained) &&
@@ -51,7 +45,7 @@ final class Quorum {
         return Long.bitCount(voters & granted) > Long.bitCount(voters) / 2;
     }
 
-    /** The value that more than half of them reach: insertion sort, for at most 32 of them. */
+    /** Returns the highest value that more than half of the voters have reached. Insertion sort is enough for at most 32 voters. */
     private long majority(final long voters, final long[] values) {
         int count = 0;
         for (long rest = voters; rest != 0; rest &= rest - 1) {

@@ -1,27 +1,27 @@
 package io.cairn.engine.raft;
 
 /**
- * The decisions of one member. Its owner (the Sequencer in production, a test or a simulator otherwise) feeds it with facts and asks for decisions;
- * it has no thread, clock, file, socket or source of randomness.
+ * The Raft state machine of one member. Its <i>owner</i> (the Sequencer in production, otherwise a test or the simulator) feeds it events and polls
+ * it for actions. It has no thread, clock, file, socket or source of randomness.
  *
- * <p><b>Facts</b> are time ({@link #onTime}), messages ({@link #onMessage}), changes of the log ({@link #log()}) and damage to it
- * ({@link #repair()}). <b>Decisions</b> are asked for: the hard state to store ({@link #isPromisePending}), entries to log ({@link #isNoOpDue},
- * {@link #configurationDue}), what to send to a peer ({@link #fill}), how far is committed ({@link #commitIndex}), which reads may be answered
- * ({@link #confirmedTicket}). A message that the network does not take now stays due: nothing queues in here.
+ * <p><b>Inputs</b> are time ({@link #onTime}), messages ({@link #onMessage}), changes to the log ({@link #log()}) and damage to the log
+ * ({@link #repair()}). <b>Outputs</b> are the hard state to persist ({@link #isPromisePending}), entries to append ({@link #isNoOpDue},
+ * {@link #configurationDue}), messages to send ({@link #fill}), the commit index ({@link #commitIndex}) and the reads that may be answered
+ * ({@link #confirmedTicket}). A message that the network does not accept stays due; the core has no queues.
  *
- * <p><b>Persist before send is structural:</b> new hard state (term, vote) is {@linkplain #isPromisePending() pending} until the owner reports it
- * stored with {@link #onPromiseStored}; until then {@link #fill} hands out nothing and {@link #onMessage} takes nothing, and the role that follows
- * from it is taken afterwards. A crash between the two leaves a member that stored nothing, or one that stored it and told nobody: both are
- * allowed (dissertation §3.8).
+ * <p><b>Persist before send.</b> New hard state (term and vote) is {@linkplain #isPromisePending() pending} until the owner calls
+ * {@link #onPromiseStored}. Until then {@link #onMessage} accepts nothing, {@link #fill} returns nothing but RequestVote (see {@link Elections}), and
+ * a candidate cannot become leader. A crash in between leaves a member that either persisted nothing, or persisted the hard state without announcing
+ * it. Both are safe (dissertation §3.8).
  *
- * <p><b>Commit</b> is the index that a quorum holds <i>by the configured durability level</i>, and only when the entry there is of the current term
- * (§3.6.2).
+ * <p><b>The commit index</b> is the highest index that a quorum has stored <i>at the configured durability level</i>, provided that the entry at that
+ * index is of the current term (§3.6.2).
  *
- * <p>Owner thread: one, whichever calls it. Nothing is allocated but by a change of members. Errors: {@link IllegalStateException} for an invariant
- * that does not hold; the node must stop.
+ * <p>Not thread-safe. Allocates only during membership changes. Throws {@link IllegalStateException} if an invariant is violated; the node must then
+ * stop.
  */
 public final class RaftCore {
-    /** No vote given in this term, no leader known. */
+    /** The member id that means no vote in this term, or no known leader. */
     public static final int NONE = RaftState.NONE;
 
     private final RaftState state;
@@ -39,7 +39,7 @@ public final class RaftCore {
     private long sendableIndex;
     private long retryAtNs;
 
-    /** @param selfId this member's id, 0 to {@link Membership#MEMBERS_MAX} − 1. */
+    /** Creates the core for the member {@code selfId}, which must be from 0 to {@link Membership#MEMBERS_MAX} − 1. */
     public RaftCore(final int selfId, final RaftSettings settings, final RaftLog log) {
         if (selfId < 0 || selfId >= Membership.MEMBERS_MAX) {
             throw new IllegalArgumentException("member id " + selfId + " is outside 0 to " + (Membership.MEMBERS_MAX - 1));
@@ -59,14 +59,12 @@ public final class RaftCore {
     }
 
     /**
-     * What survived: called once, before any other input.
+     * Initialises the core from the recovered hard state and log. Must be called once, before any other input.
      *
-     * @param storedTerm    highest term promised.
-     * @param storedVote    member voted for in that term or {@link #NONE}.
-     * @param logIndex      last entry of the log (or of the snapshot, when the log is empty); all of it is durable.
-     * @param commitFloor   highest index known to be committed: what the snapshot includes.
-     * @param logGeneration truncation generation of the log.
-     * @param nowNs         monotonic time.
+     * @param storedVote the member voted for in {@code storedTerm}, or {@link #NONE}.
+     * @param logIndex the last index of the log, or of the snapshot if the log is empty. All entries up to it must be durable.
+     * @param commitFloor the highest index known to be committed, which is the snapshot's index.
+     * @param logGeneration the log's generation, which changes with each truncation.
      */
     public void start(
         final long storedTerm,
@@ -94,71 +92,76 @@ public final class RaftCore {
         reads.start();
     }
 
-    /** Directly after {@link #start}: the log may lack entries that this member has acknowledged; see {@link LogVerification}. */
+    /**
+     * Marks the log as possibly lacking entries that this member has acknowledged ({@link LogVerification}). Must be called directly after
+     * {@link #start}.
+     */
     public void distrustLog() {
         inbox.verification().begin();
     }
 
-    /** @return true from {@link #distrustLog} until the log is known to lack nothing. */
+    /** Returns true after {@link #distrustLog}, until the log is known to contain all entries that this member acknowledged. */
     public boolean isLogUnverified() {
         return state.isUnverified;
     }
 
-    /** @return false while this member's vote does not count in full, because it may have lost acknowledged entries. */
+    /** Returns false while this member may have lost acknowledged entries, so that its vote does not count towards an ordinary majority. */
     public boolean countsInElections() {
         return state.knowsItsPromises() && !state.isUnverified;
     }
 
-    /** To be called after each {@link #onTime}; see {@link SickMember}. */
+    /** Reports this member's health, which {@link SickMember} uses to keep leadership away from it. Call after each {@link #onTime}. */
     public void onHealth(final Health health) {
         sickness.onHealth(health);
     }
 
-    /** While it {@link #acceptsCommands}: its volume has no room for one. @return true if a healthy member is to lead instead. */
+    /**
+     * Reports that the leader's volume has no space for a command. Call only while {@link #acceptsCommands} is true.
+     *
+     * @return true if leadership is being transferred to a healthy member.
+     */
     public boolean onVolumeFull() {
         return sickness.onVolumeFull();
     }
 
     /**
-     * What a follower tells its leader about its volume.
+     * Sets the disk space status that this follower reports in its acknowledgements.
      *
-     * @param isFull               it has no room for commands that may add to the state.
-     * @param acknowledgedIndexMax later entries are not acknowledged for now, which slows the leader; {@link Long#MAX_VALUE} for no limit.
+     * @param isFull true if there is no space for commands that may grow the state.
+     * @param acknowledgedIndexMax the highest index to acknowledge for now, which slows the leader down; {@link Long#MAX_VALUE} for no limit.
      */
     public void onVolume(final boolean isFull, final long acknowledgedIndexMax) {
         state.isVolumeFull = isFull;
         follower.limitAcknowledgements(acknowledgedIndexMax);
     }
 
-    /** While it {@link #acceptsCommands}. @return true if no entry can commit without a follower whose volume is full. */
+    /** Returns true if no entry can commit without a follower whose volume is full. Call only while {@link #acceptsCommands} is true. */
     public boolean needsFullFollower() {
         return leader.needsFullPeer();
     }
 
-    /** @return where the owner reports changes of its log. */
+    /** Returns the object to which the owner reports appends, truncations, installed snapshots and fsyncs. */
     public LogEvents log() {
         return logEvents;
     }
 
-    /** @return the repair of damaged entries from other members. */
+    /** Returns the part of the core that repairs damaged entries from other members. */
     public Repair repair() {
         return repair;
     }
 
     /**
-     * Whether this member may vote and stand. Not while it may have forgotten what it promised or acknowledged: its directory is of another
-     * incarnation than the configuration names, or the end of its log is unknown.
-     *
-     * @param allowed true at first.
+     * Allows or forbids voting and campaigning; both are allowed initially. The owner forbids them while this member may have lost hard state or
+     * acknowledged entries, as when its incarnation differs from the one in the configuration.
      */
     public void mayVote(final boolean allowed) {
         state.mayVote = allowed;
     }
 
     /**
-     * Time passed. Cheap; call it whenever the clock shows another value.
+     * Advances the core's clock and runs its timers. Cheap enough to call whenever the clock changes.
      *
-     * @param nowNs monotonic, never less than before.
+     * @param nowNs monotonic time, which must never decrease.
      */
     public void onTime(final long nowNs) {
         state.nowNs = nowNs;
@@ -171,7 +174,7 @@ public final class RaftCore {
             if (!leader.checkQuorum()) {
                 roles.stepDown();
             } else if (repair.isSnapshotNeededToLead()) {
-                // Found by time alone where a member does not answer.
+                // If a peer never answers a repair request, only the timer can detect that this leader needs a snapshot.
                 roles.stepDown();
                 elections.holdBack();
             } else {
@@ -195,11 +198,7 @@ public final class RaftCore {
         }
     }
 
-    /**
-     * Stand for election now, without asking whether it is welcome. What a sole voter does at start, when nothing else decides.
-     *
-     * @return false when this member may not stand.
-     */
+    /** Campaigns immediately, without PreVote, as a sole voter does at startup. Returns false if this member may not campaign. */
     public boolean onElectionTimeout() {
         if (follower.isTruncating() || !elections.mayStand()) {
             return false;
@@ -209,11 +208,7 @@ public final class RaftCore {
         return true;
     }
 
-    /**
-     * A promise is on stable storage.
-     *
-     * @param storedTerm its term; a completion of an older promise is ignored.
-     */
+    /** Reports that the hard state has been persisted. The call is ignored if the term or vote has changed since. */
     public void onPromiseStored(final long storedTerm, final int storedVote) {
         if (!state.promisePending || storedTerm != state.term || storedVote != state.vote) {
             return;
@@ -226,23 +221,19 @@ public final class RaftCore {
     }
 
     /**
-     * A message arrived. Its fields are claims: whatever they are, nothing breaks but the sender's own progress.
+     * Processes a message from a peer. A message with invalid fields can stall only its sender's progress.
      *
-     * @param message from a member of this cluster, addressed to this member.
-     * @param entries terms of the entries of an {@link Message#APPEND}; {@link EntryTerms#NONE} otherwise.
-     * @return {@link Outcome#IGNORED}, {@link Outcome#BUSY}, {@link Outcome#DONE}, {@link Outcome#APPEND} or {@link Outcome#TRUNCATE}.
+     * @param message must come from a member of this cluster and be addressed to this member.
+     * @param entries the terms of the entries in an {@link Message#APPEND}, or else {@link EntryTerms#NONE}.
+     * @return an {@link Outcome} that tells the owner what to do next.
      */
     public int onMessage(final Message message, final EntryTerms entries) {
         return inbox.onMessage(message, entries);
     }
 
     /**
-     * The next message for a peer, if one is due.
-     *
-     * @param peer addressed.
-     * @param out  filled in. For an {@link Message#APPEND} the owner adds entries from {@code logIndex + 1} up to {@link #sendableIndex()}, as many
-     *             as it sends at once.
-     * @return false when there is none.
+     * Fills in the next message that is due for a peer, and returns false if there is none. To an {@link Message#APPEND} the owner attaches as many
+     * entries as it can send at once, from {@code logIndex + 1} up to {@link #sendableIndex()}.
      */
     public boolean fill(final int peer, final Message out) {
         out.blank();
@@ -253,23 +244,23 @@ public final class RaftCore {
         return sendableIndex >= 0;
     }
 
-    /** @return highest index whose entry may go with the {@link Message#APPEND} filled last; 0 for a heartbeat. */
+    /** Returns the highest index that may be attached to the {@link Message#APPEND} that {@link #fill} last returned, or 0 for a heartbeat. */
     public long sendableIndex() {
         return sendableIndex;
     }
 
     /**
-     * @param peer addressed by the {@link Message#APPEND} filled last.
-     * @return most bytes of entries that are to go with it, but one entry however long it is.
+     * Returns the maximum number of entry bytes to attach to an {@link Message#APPEND} for a peer. A single entry is sent even if it exceeds the
+     * limit.
      */
     public int sendableBytesMax(final int peer) {
         return leader.pieceBytesMax(peer);
     }
 
     /**
-     * A message that was filled is on its way. One that the network did not take is simply not reported, and stays due.
+     * Reports that a message from {@link #fill} was sent. If the network did not accept it, the owner skips this call and the message stays due.
      *
-     * @param lastSent last entry that went with it; its {@code logIndex} where none did.
+     * @param lastSent the index of the last attached entry, or the message's {@code logIndex} if it had no entries.
      */
     public void sent(final Message message, final long lastSent, final long bytes) {
         if (message.type == Message.APPEND) {
@@ -287,10 +278,10 @@ public final class RaftCore {
     }
 
     /**
-     * A linearizable read arrived.
+     * Registers a linearizable read. The owner answers it once {@link #confirmedTicket()} has reached its ticket and {@link #confirmedIndex()} is
+     * applied, or rejects it if {@link #abortedTicket()} reaches the ticket first.
      *
-     * @return its ticket, above zero: to be answered once {@link #confirmedTicket()} has reached it and {@link #confirmedIndex()} is applied, to be
-     *     refused once {@link #abortedTicket()} has reached it first; {@link #NONE} when no leader is known.
+     * @return a positive ticket, or {@link #NONE} if no leader is known or able to confirm reads yet.
      */
     public long beginRead() {
         if (state.leaderId == NONE || state.promisePending || state.isLeader() && !leader.isTermCommitted()) {
@@ -303,50 +294,48 @@ public final class RaftCore {
         return ticket;
     }
 
-    /** @return reads with tickets up to this may be answered. */
+    /** Returns the highest read ticket that a quorum has confirmed. Reads up to it may be answered once {@link #confirmedIndex()} is applied. */
     public long confirmedTicket() {
         return reads.confirmed();
     }
 
-    /** @return what must be applied before they are. */
+    /** Returns the read index: the entry that must be applied before the confirmed reads are answered. */
     public long confirmedIndex() {
         return reads.confirmedIndex();
     }
 
-    /** @return reads with tickets up to this that were not confirmed never will be. */
+    /** Returns the highest aborted read ticket. Reads up to it that are not confirmed yet will never be confirmed. */
     public long abortedTicket() {
         return reads.aborted();
     }
 
     /**
-     * Change the members, any number at once (§4.3). Members that are to vote and do not yet catch up as learners first.
+     * Proposes an arbitrary membership change through joint consensus (§4.3). New voters first catch up as learners.
      *
-     * @param voters   mask of the voters to be.
-     * @param learners mask of the learners to be.
+     * @param voters bit mask of the voters after the change.
+     * @param learners bit mask of the learners after the change.
      * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER}, {@link Proposal#TERM_NOT_COMMITTED} or {@link Proposal#CHANGE_PENDING}.
-     * @throws IllegalArgumentException when the change makes no sense; the message says why.
+     * @throws IllegalArgumentException if the resulting membership would be invalid.
      */
     public int proposeChange(final long voters, final long learners) {
         return state.isLeader() && !leader.isTransferring() ? leader.propose(voters, learners) : Proposal.NOT_LEADER;
     }
 
     /**
-     * Change the members by one step: what {@link Membership#change} gave, incarnations changed with it.
-     *
-     * @param next membership to log.
-     * @return as {@link #proposeChange(long, long)}.
+     * Proposes one step of a membership change: a result of {@link Membership#change}, possibly with changed incarnations. Returns a {@link Proposal}
+     * constant.
      */
     public int proposeMembership(final Membership next) {
         return state.isLeader() && !leader.isTransferring() ? leader.propose(next) : Proposal.NOT_LEADER;
     }
 
-    /** @return the configuration that the leader must log now, or null. */
+    /** Returns the configuration that the leader must append to its log now, or null if none is due. */
     public Membership configurationDue() {
         return state.isLeader() ? leader.configurationDue() : null;
     }
 
     /**
-     * Hand leadership over (§3.10): no commands are taken until the other stands or the longest election timeout has passed.
+     * Starts a leadership transfer (§3.10). The leader accepts no commands until the target campaigns or the maximum election timeout has passed.
      *
      * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER} or {@link Proposal#NOT_A_VOTER}.
      */
@@ -354,97 +343,94 @@ public final class RaftCore {
         return state.isLeader() ? leader.transfer(target) : Proposal.NOT_LEADER;
     }
 
-    /** This member shuts down: it gives up leadership, and does not campaign again. */
+    /** Prepares for shutdown: this member gives up leadership and does not campaign again. */
     public void retire() {
         retirement.begin();
     }
 
-    /** @return true after {@link #retire} once this member does not lead, or if it is the only voter. */
+    /** Returns true after {@link #retire} once this member is not the leader, or if it is the only voter. */
     public boolean isRetired() {
         return retirement.isComplete();
     }
 
-    /** @return whether it was heard within the longest election timeout; of a leader only. */
+    /** Returns true if a peer has responded within the maximum election timeout. Meaningful only on the leader. */
     public boolean isHeard(final int peer) {
         return leader.isHeard(peer);
     }
 
     /**
-     * @return whether it is to be sent a snapshot: it needs one, none is on its way, and it is there to take it. Whoever is gone must not keep a
-     *     sender from those that are there.
+     * Returns true if a peer needs a snapshot, none is being sent to it, and it has responded recently. An unreachable peer must not occupy one of
+     * the few snapshot senders.
      */
     public boolean isSnapshotDue(final int peer) {
         return state.isLeader() && leader.peer(peer).isSnapshotDue() && leader.isHeard(peer);
     }
 
-    /** @return what this member, as leader, knows of it; the same object each time. */
+    /** Returns the leader's replication progress for a peer. The same object is returned each time. */
     public PeerProgress peer(final int peer) {
         return leader.peer(peer);
     }
 
-    /** @return true while (term, vote) must be stored before anything that depends on it may be said. */
+    /** Returns true while the owner must persist the hard state (term and vote). Messages that depend on it are held back until then. */
     public boolean isPromisePending() {
         return state.promisePending;
     }
 
-    /** @return true while a promise is being stored or the log is being cut: nothing is taken meanwhile. */
+    /** Returns true while the hard state is being persisted or the log is being truncated. The core accepts no messages during that time. */
     public boolean isBusy() {
         return follower.isBusy();
     }
 
-    /** @return true when the leader has not appended its term's empty entry (§6.4) yet. */
+    /** Returns true if the leader must now append the no-op entry that starts its term (§6.4). */
     public boolean isNoOpDue() {
         return leader.isNoOpDue() && state.isIntact() && !isBusy();
     }
 
-    /** @return true when commands may be appended: leader, with its term's first entry in the log, not handing over. */
+    /** Returns true if this member is the leader, has appended its no-op entry, and is not transferring leadership. */
     public boolean acceptsCommands() {
         return state.isLeader() && !leader.isNoOpDue() && !leader.isTransferring();
     }
 
-    /** @return true while the only voter answers reads, and takes no command for want of room for its term's first entry. */
+    /** Returns true while a sole voter serves reads but rejects commands, because its log has no space for the term's no-op entry. */
     public boolean isReadOnly() {
         return isNoOpDue() && servesReads();
     }
 
-    /** @return true when an entry of this leader's own term is committed: what it then answers is linearizable, once confirmed (§6.4). */
+    /** Returns true if this member is the leader and has committed an entry of its term, as linearizable reads require (§6.4). */
     public boolean servesReads() {
         return state.isLeader() && leader.isTermCommitted();
     }
 
-    /** @return when {@link #onTime} is next due for a heartbeat or an election. */
+    /** Returns the time of the next heartbeat or election timeout, by which {@link #onTime} should be called. */
     public long deadlineNs() {
         return state.isLeader() ? leader.heartbeatAtNs() : elections.deadlineNs();
     }
 
-    /** @return the current role. */
     public Role role() {
         return state.role;
     }
 
-    /** @return the leader of the current term as far as it is known, or {@link #NONE}. */
+    /** Returns the leader of the current term, or {@link #NONE} if it is unknown. */
     public int leaderId() {
         return state.leaderId;
     }
 
-    /** @return the current term. */
     public long term() {
         return state.term;
     }
 
-    /** @return the vote given in the current term or {@link #NONE}. */
+    /** Returns the member that this one voted for in the current term, or {@link #NONE}. */
     public int vote() {
         return state.vote;
     }
 
-    /** @return highest index known to be committed. */
     public long commitIndex() {
         return state.commitIndex;
     }
 
     /**
-     * @return what this member must apply to be up to date: the leader's commit index as last heard. {@link #NONE} without a leader, or while no
-     *     entry of its term is known to be committed, since the index may be outdated until then.
+     * Returns the leader's last announced commit index, which this member must apply to be up to date. Returns {@link #NONE} if there is no leader or
+     * no entry of its term is known to be committed, because the index may be stale until then.
      */
     public long leaderCommitIndex() {
         if (state.isLeader()) {
@@ -454,27 +440,25 @@ public final class RaftCore {
         return isCurrent ? follower.announcedCommit() : NONE;
     }
 
-    /** @return last index in the log. */
     public long lastIndex() {
         return state.lastIndex;
     }
 
-    /** @return term of the last entry in the log. */
     public long lastTerm() {
         return state.lastTerm;
     }
 
-    /** @return who decides. */
+    /** Returns the latest membership in the log, whether or not it is committed. */
     public Membership membership() {
         return state.membership;
     }
 
-    /** @return index of the entry that says so. */
+    /** Returns the index of the configuration entry that set the current membership. */
     public long configurationIndex() {
         return state.configurationIndex;
     }
 
-    /** @return messages refused because they came from another incarnation or cannot be true. */
+    /** Returns the number of messages rejected because they came from another incarnation or had invalid fields. */
     public long refusedCount() {
         return inbox.refusedCount();
     }

@@ -1,79 +1,72 @@
 package io.cairn.engine.raft;
 
 /**
- * What the core must know of the log that its owner keeps: indexes and terms, never bytes. Every method is cheap, has no effect and is called
+ * The Raft core's read-only view of its owner's log: indexes and terms, but no payloads. Every method must be cheap and free of side effects. Called
  * by the thread that drives the core.
  */
 public interface RaftLog {
-    /** Answer of {@link #termAt} for an entry that is not (or no longer) there. */
+    /** Returned by {@link #termAt} and {@link #chainAt} if the entry is absent, compacted or too damaged to tell. */
     long UNKNOWN = -1;
 
-    /** @return the lowest index whose entry can be read; one past the last when there is none. */
+    /** Returns the lowest index that has not been compacted, or the last index + 1 if the log is empty. */
     long firstIndex();
 
-    /**
-     * @param index of an entry, or the one just before {@link #firstIndex()}, whose term is known from the snapshot.
-     * @return its term, 0 for index 0, {@link #UNKNOWN} where it cannot be told.
-     */
+    /** Returns the term of an entry, 0 for index 0, or {@link #UNKNOWN}. The term of {@link #firstIndex()} − 1 is known from the snapshot. */
     long termAt(long index);
 
     /**
-     * @param index of an entry whose term is known.
-     * @return the lowest index, not below {@link #firstIndex()} − 1, from which on all entries up to {@code index} have the same term.
+     * Returns the first index that has the same term as {@code index}, but not less than {@link #firstIndex()} − 1. The term of {@code index} must be
+     * known.
      */
     long termStart(long index);
 
-    /** @return who decides, as the newest configuration entry that can be read says, or the snapshot where the log has none. */
+    /** Returns the membership in the newest readable configuration entry, or in the snapshot if the log has none. */
     Membership configuration();
 
-    /** @return index of that entry, 0 where it is in no log. */
+    /** Returns the index of the entry that {@link #configuration()} comes from, or 0 if it does not come from a log entry. */
     long configurationIndex();
 
-    /** @return false while a newer configuration may have been lost with a damaged snapshot. */
+    /** Returns false while a newer configuration may have been lost with a damaged snapshot. */
     default boolean isConfigurationKnown() {
         return true;
     }
 
-    /** An entry that can be read. */
+    /** The entry's record is undamaged. */
     int INTACT = 0;
-    /** An entry that was promised and whose record is damaged. */
+    /** The entry's record is damaged, and the entry was durable, so it may have been acknowledged. */
     int CORRUPT = 1;
-    /** An entry whose record is damaged, and of which this log cannot tell whether it was ever promised. */
+    /** The entry's record is damaged, and the log cannot tell whether it was ever durable and acknowledged. */
     int UNDECIDED = 2;
-    /** Answer of {@link #faultyFrom} when no entry is damaged. */
+    /** Returned by {@link #faultyFrom} if no entry is damaged. */
     long NO_FAULT = Long.MAX_VALUE;
 
     /**
-     * The log of a member may have damaged records; they are part of it and are repaired from the other members.
-     *
-     * @param index to look from.
-     * @return the lowest index from there on whose record is damaged, {@link #NO_FAULT} when there is none.
+     * Returns the first damaged index at or after {@code index}, or {@link #NO_FAULT}. Damaged entries remain part of the log until they are repaired
+     * from other members.
      */
     default long faultyFrom(final long index) {
         return NO_FAULT;
     }
 
-    /** @return {@link #INTACT}, {@link #CORRUPT} or {@link #UNDECIDED}. */
+    /** Returns the condition of an entry: {@link #INTACT}, {@link #CORRUPT} or {@link #UNDECIDED}. */
     default int fault(final long index) {
         return INTACT;
     }
 
     /**
-     * What identifies a damaged entry when its term is lost: the chain of the last entry of its range. Another log with that chain there holds the
-     * same entries up to it.
-     *
-     * @return the index whose chain is known, 0 when none is.
+     * Returns the last index of an entry's damaged range if the chain checksum there is known, or else 0. This identifies a damaged entry whose term
+     * is lost: another log with the same chain checksum at that index has the same entries up to it.
      */
     default long anchorIndex(final long index) {
         return 0;
     }
 
-    /** @return the chain at {@link #anchorIndex}, 32 bits. */
+    /** Returns the 32-bit chain checksum at {@link #anchorIndex}. */
     default long anchorChain(final long index) {
         return 0;
     }
 
-    /** @return its chain, 32 bits; {@link #UNKNOWN} when it is not there or damaged. */
+    /** Returns the 32-bit chain checksum of an entry, or {@link #UNKNOWN} if the entry is absent or damaged. */
     default long chainAt(final long index) {
         return UNKNOWN;
     }

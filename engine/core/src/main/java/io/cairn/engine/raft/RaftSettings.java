@@ -1,8 +1,6 @@
 package io.cairn.engine.raft;
 
-/**
- * What may be tuned in the protocol. Durations are nanoseconds of the monotonic clock that {@link RaftCore#onTime} is given.
- */
+/** The tunable parameters of the Raft core. Durations are in nanoseconds of the monotonic clock passed to {@link RaftCore#onTime}. */
 public final class RaftSettings {
     private static final long NS_PER_MS = 1_000_000;
 
@@ -19,10 +17,10 @@ public final class RaftSettings {
     private long incarnation;
 
     /**
-     * The range from which an election timeout is drawn, uniformly (dissertation §9).
+     * Sets the range from which election timeouts are drawn uniformly (dissertation §9).
      *
-     * @param minNs shortest; also how long a vote is refused after a leader was heard (§4.2.3).
-     * @param maxNs longest; also how long a leader goes on without hearing a quorum (CheckQuorum, §6.2).
+     * @param minNs the minimum timeout; also how long a member refuses to vote after hearing from a leader (§4.2.3).
+     * @param maxNs the maximum timeout; also how long a leader stays in office without hearing from a quorum (CheckQuorum, §6.2).
      */
     public RaftSettings electionTimeout(final long minNs, final long maxNs) {
         electionTimeoutMinNs = minNs;
@@ -30,17 +28,17 @@ public final class RaftSettings {
         return this;
     }
 
-    /** @param ns between the heartbeats of a leader that has nothing to say; less than the shortest election timeout. */
+    /** Sets the heartbeat interval, which must be shorter than the minimum election timeout. */
     public RaftSettings heartbeat(final long ns) {
         heartbeatNs = ns;
         return this;
     }
 
     /**
-     * How much may be on its way to one peer without an answer (§10.2.1).
+     * Limits the unacknowledged AppendEntries messages per peer (§10.2.1).
      *
-     * @param messages at most; a power of two.
-     * @param bytes    at most; a single message may be larger.
+     * @param messages the maximum number of messages; a power of two.
+     * @param bytes the maximum total size, which a single message may exceed.
      */
     public RaftSettings inFlight(final int messages, final long bytes) {
         inFlightMessagesMax = messages;
@@ -49,10 +47,10 @@ public final class RaftSettings {
     }
 
     /**
-     * How fast a member that does not vote yet, and has not caught up, is sent what it missed (§4.2.1). Each round of catching up may go twice as
-     * fast as the one before: however fast the log grows, one of them catches it.
+     * Limits the replication rate of a learner that is catching up (§4.2.1). The limit doubles in each catch-up round, so the learner eventually
+     * catches up however fast the log grows.
      *
-     * @param bytesPerSecond of records in the first round; 0, as by default, for as fast as they are taken.
+     * @param bytesPerSecond the limit in the first round, or 0 (the default) for no limit.
      */
     public RaftSettings catchUp(final long bytesPerSecond) {
         catchUpBytesPerSecond = bytesPerSecond;
@@ -60,12 +58,9 @@ public final class RaftSettings {
     }
 
     /**
-     * Without effect: a quorum confirms every read, since a lease would hang on clocks that stand still while a machine does.
+     * Has no effect. A quorum confirms every read, because a lease would rely on a clock that stops while its machine is paused.
      *
-     * @param enabled      not looked at.
-     * @param driftPercent not looked at.
-     * @return this.
-     * @deprecated there are no leases.
+     * @deprecated lease reads are not supported.
      */
     @Deprecated
     public RaftSettings leaseReads(final boolean enabled, final int driftPercent) {
@@ -73,34 +68,32 @@ public final class RaftSettings {
     }
 
     /**
-     * Whether a member whose timer is over asks first whether the others would vote for it (PreVote, §9.6). Without that an election that the first
-     * candidate wins is shorter by a round trip. But a member that was cut off comes back with a higher term and ends the leadership it finds; and
-     * where a vote takes long to be stored, beside the range of the election timeouts, others stand before they are asked, and votes are split. A
-     * member answers the question however it is set itself.
+     * Enables PreVote (§9.6), which is on by default and should be set alike on all members. A member answers PreVote requests regardless of its own
+     * setting.
      *
-     * @param enabled on by default; the same on every member.
+     * <p>Without PreVote, an uncontested election is one round trip shorter. However, a partitioned member returns with a higher term and deposes the
+     * leader. Split votes also become more likely if persisting a vote is slow compared with the range of election timeouts.
      */
     public RaftSettings preVote(final boolean enabled) {
         preVote = enabled;
         return this;
     }
 
-    /** @param value from which every choice of the core follows; different for each member. */
+    /** Sets the seed for election timeouts and nonces. It must differ between members. */
     public RaftSettings seed(final long value) {
         seed = value;
         return this;
     }
 
-    /** @param value of the directory of this member, by which the others' configuration may name it; 0 where none is told. */
+    /** Sets the incarnation (data directory id) of this member, which configurations use to recognise it; 0 means none. */
     public RaftSettings incarnation(final long value) {
         incarnation = value;
         return this;
     }
 
     /**
-     * Members that are to lead where they can: another leader hands over to one of them that has caught up (§3.10).
-     *
-     * @param mask of member ids; 0 for no preference.
+     * Sets the preferred leaders as a bit mask of member ids; 0 means no preference. Any other leader transfers leadership to a preferred one that
+     * has caught up (§3.10).
      */
     public RaftSettings preferredLeaders(final long mask) {
         preferredLeaders = mask;
@@ -108,11 +101,11 @@ public final class RaftSettings {
     }
 
     /**
-     * Whether the news that entries are committed goes with the next entries, or at the next {@link RaftCore#onTime}, whichever comes first, instead
-     * of in a message of its own at once. Saves a message to every peer for every command of a client that waits for its answer before it sends the
-     * next; followers apply later by as much. Reads wait for nothing more: the round that confirms them carries the news.
+     * Delays commit index updates until the next entries or the next {@link RaftCore#onTime}, whichever comes first. Off by default, so that each
+     * update is sent at once in its own message.
      *
-     * @param enabled off by default.
+     * <p>With a client that sends one command at a time, this saves one message per peer and command, but followers apply entries slightly later.
+     * Reads are not delayed, because the ReadIndex round carries the commit index.
      */
     public RaftSettings gatherCommits(final boolean enabled) {
         gatherCommits = enabled;
@@ -159,7 +152,6 @@ public final class RaftSettings {
         return catchUpBytesPerSecond;
     }
 
-    /** How long a leader may trust that no other was elected after the beginning of a round that a quorum answered. */
     long incarnation() {
         return incarnation;
     }

@@ -1,8 +1,8 @@
 package io.cairn.engine.raft;
 
 /**
- * The facts of one member that every part of the core reads: what it promised, what it holds, who the members are. Plain fields; the parts of the
- * core write them, one thread drives them all.
+ * The state that all parts of the Raft core share: the hard state, the position of the log, and the membership. The fields are plain because one
+ * thread drives the whole core.
  */
 final class RaftState {
     static final int NONE = -1;
@@ -12,10 +12,10 @@ final class RaftState {
     final RaftLog log;
     final Quorum quorum = new Quorum();
 
-    /** Monotonic time as of the last look. */
+    /** The monotonic time of the latest {@link RaftCore#onTime} call. */
     long nowNs;
 
-    /** Promise: durable before anything that depends on it is said. */
+    /** With {@code vote}, the hard state. It must be persisted before any message that depends on it is sent. */
     long term;
     int vote = NONE;
     boolean promisePending;
@@ -23,21 +23,30 @@ final class RaftState {
 
     Role role = Role.FOLLOWER;
     int leaderId = NONE;
-    /** False while this member may have forgotten what it promised or acknowledged: it then neither votes nor stands. */
+    /**
+     * False while this member may have lost hard state or acknowledged entries. It then does not vote, and campaigns only if drafted
+     * ({@link Elections}).
+     */
     boolean mayVote = true;
-    /** Entries behind the end of the log may have been promised of which nothing is left: no vote and no candidacy until all of that is back. */
+    /**
+     * True if acknowledged entries may have vanished from the end of the log. The member has no vote until it has caught up with the leader of a
+     * later term.
+     */
     boolean endLost;
-    /** The last term in which an entry that is lost may have been acknowledged. */
+    /** The latest term in which this member may have acknowledged an entry that it has since lost. */
     long endLostTerm;
-    /** The log may lack entries that were acknowledged before an unclean stop; see {@link LogVerification}. */
+    /** True if the log may lack entries that were acknowledged before an unclean stop; see {@link LogVerification}. */
     boolean isUnverified;
-    /** See {@link Message#needsAllVoters}. */
+    /** True if this candidate had a majority in its previous round, and failed only because not every voter took part. */
     boolean needsAllVoters;
-    /** This member is sick or was so recently; see {@link SickMember}. */
+    /** True if this member is sick or has recovered only recently; see {@link SickMember}. */
     boolean isRecentlySick;
     boolean isVolumeFull;
 
-    /** The log: its last entry, the first one of the last term, and how much of it this member holds by its durability level. */
+    /**
+     * The end of the log. {@code lastTermStart} is the first index of the last term, and {@code heldIndex} the highest index up to which the log is
+     * intact and durable, by this member's durability level.
+     */
     long lastIndex;
     long lastTerm;
     long lastTermStart;
@@ -46,7 +55,7 @@ final class RaftState {
 
     Membership membership;
     long configurationIndex;
-    /** The configuration entry that took this member's vote; it may be needed for as long as that is not committed. */
+    /** The index of the configuration entry that removed this member from the voters. The member may still campaign until that entry is committed. */
     long voteTakenIndex;
 
     RaftState(final int selfId, final RaftSettings settings, final RaftLog log) {
@@ -60,12 +69,12 @@ final class RaftState {
         return role == Role.LEADER;
     }
 
-    /** See {@link Retirement}. */
+    /** Returns true if this member is shutting down and there is another voter that could lead; see {@link Retirement}. */
     boolean isRetiring() {
         return isShuttingDown && (membership.voters() & ~(1L << selfId)) != 0;
     }
 
-    /** Whether another member should lead if one can. */
+    /** Returns true if this member should leave leadership to another one, because it is sick, recently recovered or shutting down. */
     boolean isUnfit() {
         return isRecentlySick || isShuttingDown;
     }
@@ -77,12 +86,12 @@ final class RaftState {
         return index >= lastTermStart && log.fault(index) == RaftLog.INTACT ? lastTerm : log.termAt(index);
     }
 
-    /** Are all records of the log whole? */
+    /** Returns true if the log has no damaged entries. */
     boolean isIntact() {
         return log.faultyFrom(0) == RaftLog.NO_FAULT;
     }
 
-    /** May this member say who is to lead? */
+    /** Returns true if this member is not known to have lost hard state or acknowledged entries, and may therefore vote. */
     boolean knowsItsPromises() {
         return mayVote && !endLost;
     }
@@ -91,7 +100,7 @@ final class RaftState {
         return index >= lastTermStart ? lastTermStart : log.termStart(index);
     }
 
-    /** The log ends here now. */
+    /** Sets the end of the log after recovery, a truncation or a snapshot installation. */
     void endsAt(final long index, final long termOfIt) {
         lastIndex = index;
         lastTerm = termOfIt;
@@ -109,8 +118,8 @@ final class RaftState {
     }
 
     /**
-     * The largest index up to a hint where this log's term is not above the hint's: what lies behind it cannot match (§5.3 of the Raft paper, fast
-     * back-up by terms). Whole terms are passed over at once.
+     * Returns the highest index up to {@code hintIndex} whose term does not exceed {@code hintTerm}, but at least {@code floor}. Later entries cannot
+     * match the other log. The search skips a term at a time (Raft paper §5.3).
      */
     long lastIndexNotAbove(final long hintIndex, final long hintTerm, final long floor) {
         long index = Math.min(hintIndex, lastIndex);
@@ -124,12 +133,12 @@ final class RaftState {
         return Math.max(index, floor);
     }
 
-    /** Election restriction (§3.6.1): is a log that ends there at least as up to date as this one? */
+    /** The election restriction (§3.6.1): returns true if a log with the given last entry is at least as up to date as this member's. */
     boolean isUpToDate(final long otherIndex, final long otherTerm) {
         return otherTerm > lastTerm || otherTerm == lastTerm && otherIndex >= lastIndex;
     }
 
-    /** A new term begins, without a vote: a promise to be stored. */
+    /** Enters a higher term with no vote cast, and marks the hard state as needing to be persisted. */
     void enterTerm(final long newTerm) {
         check(newTerm > term, "a term is entered only once");
         term = newTerm;
@@ -137,7 +146,7 @@ final class RaftState {
         promisePending = true;
     }
 
-    /** The log has another newest configuration now. */
+    /** Switches to the latest configuration in the log, after an append, truncation, repair or snapshot installation. */
     void adoptConfiguration() {
         final Membership newest = log.configuration();
         configurationIndex = log.configurationIndex();
@@ -148,8 +157,8 @@ final class RaftState {
     }
 
     /**
-     * A member stands if it is a voter; and also after an entry that removed it, until it knows that entry to be committed (§4.2.2): it may be the
-     * only one that has the entry, and then nobody else can be elected. Its own vote counts only where it is a voter.
+     * Returns true if this member is a voter, or was removed by an entry that is not known to be committed (§4.2.2). A removed member may be the only
+     * one with that entry, in which case no other member can win. Its own vote counts only if it is a voter.
      */
     boolean isElectable() {
         return membership.isVoter(selfId) || voteTakenIndex > commitIndex;

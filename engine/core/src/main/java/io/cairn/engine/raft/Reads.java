@@ -1,12 +1,12 @@
 package io.cairn.engine.raft;
 
 /**
- * Linearizable reads without a log entry (dissertation §6.4). A read takes a ticket; once the ticket is confirmed, it may be answered from a state
+ * Linearizable reads by ReadIndex (dissertation §6.4). Each read takes a ticket. Once the ticket is confirmed, the read may be answered from a state
  * that has applied {@link #confirmedIndex()}. Tickets are confirmed in order.
  *
- * <p>On a leader a round of heartbeats confirms every ticket that was taken before the round began, and none that was taken later: whoever answered
- * the round had not voted for another leader when the round began. One round at a time, so that reads that arrive meanwhile share the next. On a
- * follower the leader's answer confirms every ticket up to the one that was asked about.
+ * <p>On the leader, a heartbeat round confirms only the tickets taken before it started: the members that answered had not voted for another leader
+ * at that time. One round runs at a time, and reads that arrive meanwhile share the next. On a follower, the leader's response confirms all tickets
+ * up to the requested one.
  */
 final class Reads {
     private static final long GOLDEN_GAMMA = 0x9E37_79B9_7F4A_7C15L;
@@ -17,7 +17,7 @@ final class Reads {
     private final long[] remoteWanted = new long[Membership.MEMBERS_MAX];
     private final long[] remoteInRound = new long[Membership.MEMBERS_MAX];
 
-    /** Added to tickets in messages, so that an answer to a question from before a restart confirms nothing. */
+    /** A per-start offset added to tickets in messages, so that a response to a request from before a restart confirms no read. */
     private long ticketBase;
     private long issued;
     private long confirmed;
@@ -39,7 +39,7 @@ final class Reads {
         ticketBase = (state.settings.seed() ^ state.nowNs) * GOLDEN_GAMMA >>> 2;
     }
 
-    /** Leadership begins or ends, or another leader is followed: open tickets cannot be confirmed any more. */
+    /** Aborts all pending reads. Called when this member gains or loses leadership, or its leader changes. */
     void abort() {
         aborted = issued;
         roundOpen = false;
@@ -65,7 +65,7 @@ final class Reads {
         return Math.max(confirmed, aborted);
     }
 
-    /** A follower asks again for what was not answered. */
+    /** Resends a follower's ReadIndex request if it has not been answered. */
     void retry() {
         if (confirmedOrAborted() < issued && state.leaderId != RaftState.NONE) {
             outbox.read(state.leaderId, ticketBase + issued);
@@ -89,11 +89,7 @@ final class Reads {
         confirmedIndex = Math.max(confirmedIndex, readIndex);
     }
 
-    /**
-     * Leader: begin a round where one is wanted and none is open.
-     *
-     * @return true when heartbeats are to be sent for it.
-     */
+    /** Starts a ReadIndex round on the leader if reads are waiting and no round is in progress. Returns true if heartbeats must be sent for it. */
     boolean beginRound() {
         if (!wanted || roundOpen) {
             return false;
@@ -108,7 +104,7 @@ final class Reads {
         return !confirmRound();
     }
 
-    /** A peer of this term answered a message that was sent in a round. */
+    /** Records the ReadIndex round that a peer echoed in the current term, and confirms the open round once a quorum has echoed it. */
     void onHeard(final int peer, final long heardRound) {
         if (heardRound > heard[peer] && heardRound <= round) {
             heard[peer] = heardRound;
@@ -119,10 +115,10 @@ final class Reads {
     }
 
     /**
-     * Whoever had not answered yet may have left, and nobody else will: those that are left may be a quorum already. What members said that are new
-     * counts for nothing.
+     * Rechecks the open ReadIndex round after a membership change. The members that had not answered may have been removed, so the remaining answers
+     * may already be a quorum.
      *
-     * @param changed mask of the members that joined, or whose directories are others.
+     * @param changed bit mask of the members that joined or have a new incarnation; earlier answers under their ids are discarded.
      */
     void onConfiguration(final long changed) {
         for (long rest = changed; rest != 0; rest &= rest - 1) {

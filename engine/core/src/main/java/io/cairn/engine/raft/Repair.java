@@ -1,28 +1,37 @@
 package io.cairn.engine.raft;
 
 /**
- * Repairs damaged entries of this log from the other members, and answers when they ask (Alagappan et al., <i>Protocol-Aware Recovery for
- * Consensus-Based Storage</i>, FAST'18).
+ * Repairs damaged log entries from other members, and answers their repair requests (Alagappan et al., <i>Protocol-Aware Recovery for Consensus-Based
+ * Storage</i>, FAST'18).
  *
- * <p>(index, term) names one entry, and so does a chain behind it: what has kept either is asked for in any role, of anyone. What has kept neither is
- * taken from a member that knows it to be committed. One entry (with what follows it) is asked for at a time, of one member at a time, from the first
- * damaged one on; when no answer comes within a heartbeat the next one is asked, and an answer that comes later counts all the same.
+ * <p>A damaged entry is identified by its index and term, or by the chain checksum at the end of its damaged range. If either survived, any member
+ * can supply the entry, regardless of role. If neither did, only a member that knows the index to be committed can. One request is outstanding at a
+ * time, for the first damaged entry and those that follow it. If no response arrives within a heartbeat interval, the next member is asked; a late
+ * response still counts.
  *
- * <p><i>Why not from the leader:</i> what it holds there may be another entry than the one that was promised here. In front of the rest of the
- * promised log it would be acknowledged, and counted, by a member that goes on to compare logs by an end of another history, and so votes for one
- * that lacks it. <i>Why a committed one may be put there all the same:</i> where it is another than the promised one it was committed without this
- * member, so that neither its acknowledgement nor its vote takes anything from it; and the end of the range says that this log is of another
- * history, so that it is cut there.
+ * <p><b>Why an unidentified entry is not simply taken from the leader.</b> The leader's entry at that index may differ from the one that this member
+ * had. This member would acknowledge it, and the leader would count it. But in elections this member would still compare logs by its old last entry,
+ * which belongs to a diverged log, and could vote for a candidate that lacks the new entry.
  *
- * <p>What may have been acknowledged is never treated as absent. A follower gives a damaged entry up only when the leader of its present term says
- * that it does not hold it. A new leader repairs before it proposes anything, and gives an entry up when a majority (both, when joint) says in this
- * term that it does not hold it; or when every voter has answered, none may hold it, and those that hold it damaged, this one included, are all
- * undecided. <i>Why a majority:</i> an entry that was committed was promised by a majority, one of which would be among those that say so, in a term
- * in which nothing older can be promised any more.
+ * <p><b>Why a committed entry is safe to take.</b> If it differs from the entry that this member had, it was committed without this member, so it
+ * depends on neither this member's acknowledgement nor its vote. The chain checksum at the end of the range then shows that this log has diverged,
+ * and the log is truncated there.
+ *
+ * <p><b>Discarding.</b> An entry that may have been acknowledged is never reported as absent. A follower discards a damaged entry only if the leader
+ * of its current term does not have it. A new leader repairs its log before it proposes anything, and discards an entry in two cases:
+ * <ul>
+ * <li>A quorum (both majorities, if joint) reports in this term that it does not have the entry. A committed entry was acknowledged by a majority,
+ * which would overlap that quorum, and members in this term can no longer acknowledge entries to an older leader.</li>
+ * <li>Every voter, including the leader, either does not have the entry or has a damaged record that is {@linkplain RaftLog#UNDECIDED
+ * undecided}.</li>
+ * </ul>
  */
 public final class Repair {
     private static final int NONE = RaftState.NONE;
-    /** Longest election timeouts after which a person hears that nobody can help: by then others have led and answered. */
+    /**
+     * The number of maximum election timeouts before an entry is reported as unrepairable. By then other members have had the chance to lead and to
+     * respond.
+     */
     private static final int IN_VAIN_AFTER = 5;
     private static final long NONCE_MASK = Message.NONCE_MAX;
     private static final long CHAIN_MASK = 0xFFFF_FFFFL;
@@ -31,7 +40,7 @@ public final class Repair {
     private final Follower follower;
     private final Leader leader;
 
-    /** The entry that is asked for, 0 for none, and what was answered about it in this term, by member. */
+    /** The index of the entry being repaired, or 0. The bit masks that follow hold the members' responses about it in {@code answersTerm}. */
     private long index;
     private long answersTerm;
     private long absent;
@@ -42,20 +51,22 @@ public final class Repair {
     private long restUntilNs;
     private int fetchDue = NONE;
     private long nonce;
-    /** Of the first question about this entry in this term: the answer to each that was asked since counts, however late it comes. */
+    /** The nonce of the first request for this entry in this term. A response to that request or any later one counts, however late it arrives. */
     private long firstNonce;
     private int compactedAt = NONE;
-    /** Members that were asked about it in this term, and whether that is all of them, each with time to answer. */
+    /** Bit mask of the members asked for this entry in this term. {@code everybodyTried} is true once all were asked and had time to respond. */
     private long tried;
     private boolean everybodyTried;
-    /** Since when it is asked for, in whatever term, and whether everybody was asked once. */
+    /**
+     * The time at which the repair of this entry started. Unlike {@code everybodyTried}, this and {@code everybodyAsked} are not reset by a new term.
+     */
     private long wantedSinceNs;
     private boolean everybodyAsked;
-    /** The owner is writing what this member sent, in this term. */
+    /** The member whose records the owner is writing to the log, or NONE. {@code sourceTerm} is the term of that member's response. */
     private int source = NONE;
     private long sourceTerm;
 
-    /** Members that wait for an answer, and what they asked. */
+    /** Bit mask of the members that are waiting for a response to a repair request. The arrays hold their requests, by member id. */
     private long answersDue;
     private final long[] wantedIndex = new long[Membership.MEMBERS_MAX];
     private final long[] wantedTerm = new long[Membership.MEMBERS_MAX];
@@ -70,7 +81,7 @@ public final class Repair {
         nonce = state.settings.seed() & NONCE_MASK;
     }
 
-    /** Time passed, or the set of damaged entries changed: is anything to be asked? */
+    /** Sends the next repair request, if one is due. Called on each clock tick and whenever the set of damaged entries changes. */
     void pursue() {
         final long first = state.log.faultyFrom(0);
         if (first == RaftLog.NO_FAULT) {
@@ -109,9 +120,9 @@ public final class Repair {
     }
 
     /**
-     * The next member that has not answered for good; when all have, again after a while those whose answer may change. The leader is asked whoever
-     * the members are: while configuration entries are repaired one after the other, those of a time with fewer members are in force, down to this
-     * one alone.
+     * Asks the next member that has not answered. Once all have answered, waits a heartbeat interval and asks again, first those whose answer may
+     * change. The leader is asked even if it is not in the configuration: while configuration entries are being repaired, an old one applies, which
+     * may list only this member.
      */
     private void ask() {
         final long leading = state.leaderId == NONE ? 0 : 1L << state.leaderId;
@@ -135,7 +146,7 @@ public final class Repair {
         if (open == 0) {
             return;
         }
-        // The leader first: it knows the most. Then round, so that a member that never answers is not asked for ever.
+        // Ask the leader first, since it has every committed entry. Then go round-robin, so that an unresponsive member cannot block the repair.
         final long behind = asked == NONE ? open : open & -1L << asked & ~(1L << asked);
         final boolean isLeaderFirst = asked == NONE && state.leaderId != NONE && (open & 1L << state.leaderId) != 0;
         asked = isLeaderFirst ? state.leaderId : Long.numberOfTrailingZeros(behind == 0 ? open : behind);
@@ -145,7 +156,7 @@ public final class Repair {
         fetchDue = asked;
     }
 
-    /** A member asks. */
+    /** Records a peer's repair request. {@link #fill} builds the response later. */
     void onFetch(final Message message) {
         wantedIndex[message.from] = message.logIndex;
         wantedTerm[message.from] = message.logTerm;
@@ -155,11 +166,7 @@ public final class Repair {
         answersDue |= 1L << message.from;
     }
 
-    /**
-     * The next message about damaged entries for a peer.
-     *
-     * @return false when there is none.
-     */
+    /** Fills in the next repair request or response for a peer. Returns false if none is due. */
     boolean fill(final int peer, final Message out) {
         if (state.promisePending) {
             return false;
@@ -204,7 +211,8 @@ public final class Repair {
             if (state.endLost) {
                 return Fetched.CORRUPT;
             }
-            // An unverified log may have lost the entry. A leader was elected with every committed entry.
+            // An unverified log may have lost the entry after acknowledging it. A leader can still report it absent, because it was elected with
+            // every committed entry.
             return state.isUnverified && !state.isLeader() ? Fetched.UNDECIDED : Fetched.DO_NOT_HAVE;
         }
         if (wanted < state.log.firstIndex()) {
@@ -226,7 +234,7 @@ public final class Repair {
         return out.isVerified ? Fetched.PRESENT : Fetched.UNSURE;
     }
 
-    /** It is on its way. */
+    /** Marks a repair request or response as sent. */
     void sent(final Message message) {
         if (message.type == Message.FETCH_RESPONSE) {
             answersDue &= ~(1L << message.to);
@@ -236,14 +244,18 @@ public final class Repair {
         }
     }
 
-    /** @return {@link Outcome#REPAIR}, {@link Outcome#TRUNCATE}, {@link Outcome#DONE} or {@link Outcome#IGNORED}. */
+    /**
+     * Handles a response to a repair request. Returns {@link Outcome#REPAIR}, {@link Outcome#TRUNCATE}, {@link Outcome#DONE} or
+     * {@link Outcome#IGNORED}.
+     */
     int onResponse(final Message message) {
         if (source != NONE || message.logIndex != index || answersTerm != state.term || !isAnswer(message)) {
             return Outcome.IGNORED;
         }
         final boolean isToTheLast = message.from == asked && message.nonce == nonce;
         final long bit = 1L << message.from;
-        // What is there proves itself; that something is not there binds the directory that says so. (The configuration may be what is damaged here.)
+        // A supplied entry can be verified, so it is accepted from any sender, even if the configuration itself is damaged. A report that the entry
+        // is absent counts only in the current term and from the incarnation in the configuration.
         final boolean isOfThisTerm =
             message.term == state.term && state.membership.incarnation(message.from) == message.fromIncarnation;
         final boolean isLeaders = isOfThisTerm && message.from == state.leaderId && !state.isLeader();
@@ -284,14 +296,17 @@ public final class Repair {
         return Outcome.DONE;
     }
 
-    /** Where the way there and back takes longer than a heartbeat, somebody else has been asked when an answer comes. */
+    /**
+     * Returns true if a response matches any request for the current entry in this term. If a round trip exceeds the heartbeat interval, another
+     * member has already been asked when the response arrives.
+     */
     private boolean isAnswer(final Message message) {
         return (tried & 1L << message.from) != 0 && (message.nonce - firstNonce & NONCE_MASK) <= (nonce - firstNonce & NONCE_MASK);
     }
 
     /**
-     * To be called as time passes. A leader without others asks nobody: what the answers of all would decide is decided by its own copy alone, so
-     * that an ordinary power loss does not stop a cluster of one. Corrupt entries are not given up here either.
+     * Lets the leader of a one-member cluster discard an undecided entry, so that an ordinary power loss does not stop it. There are no peers to ask,
+     * so its own record decides. Corrupt entries are never discarded. Call on each clock tick.
      *
      * @return {@link Outcome#TRUNCATE} or {@link Outcome#IGNORED}.
      */
@@ -308,16 +323,17 @@ public final class Repair {
     }
 
     /**
-     * The first damaged entry follows an intact one, so the log can end there. An answer may arrive after a truncation has removed the entry that it
-     * is about, and before {@link #pursue} has noticed.
+     * Returns true if the log may be truncated at the entry being repaired: it is uncommitted and is still the first damaged entry, so its
+     * predecessor is intact. A response can arrive after a truncation has removed the entry, but before {@link #pursue} has noticed.
      */
     private boolean mayCut() {
         return index > state.commitIndex && !follower.isTruncating() && state.log.faultyFrom(0) == index;
     }
 
     /**
-     * A leader found damage in what it proposed itself or was about to commit, and by the rules it could be given up: but no other entry may take
-     * its place in this term, so the term must end. Or it repairs, and everybody has answered in vain. Whoever leads the next one decides about it.
+     * Returns true if the leader cannot resolve a damaged entry and must step down, leaving the decision to the next leader. Either it needs a
+     * snapshot, or all peers have answered and none can help, or the entry could be discarded but the leader has already proposed entries. No other
+     * entry may take that index in the same term.
      */
     boolean isLeadingInVain() {
         if (isSnapshotNeededToLead()) {
@@ -330,14 +346,14 @@ public final class Repair {
     }
 
     /**
-     * A leader found damage after it had proposed something, committed or not, that only a snapshot can repair: everybody was asked, and none who
-     * answered could send the entry. No snapshot is installed under what a leader proposed, so it must lead no more.
+     * Returns true if a leader that has already proposed entries has damage that only a snapshot can repair: all peers were asked, none supplied the
+     * entry, and one has compacted it. The leader must step down, because a snapshot cannot be installed under its own proposals.
      */
     boolean isSnapshotNeededToLead() {
         return state.isLeader() && !leader.isNoOpDue() && source == NONE && compactedAt != NONE && everybodyTried;
     }
 
-    /** Everybody has answered, and nobody could help: another, whose log is whole, may do better. */
+    /** Returns true if all peers have answered and none could supply the entry or settle its fate. A leader with an intact log may do better. */
     private boolean isEverybodyUnsure() {
         final long others = state.membership.members() & ~(1L << state.selfId);
         return source == NONE && compactedAt == NONE && (others & ~(absent | undecided | other)) == 0 && other != 0;
@@ -353,10 +369,10 @@ public final class Repair {
     }
 
     /**
-     * How many of the records that a {@link Message#FETCH_RESPONSE} brought may be written, when it was answered with {@link Outcome#REPAIR}.
+     * Returns how many records of a {@link Message#FETCH_RESPONSE} the owner may write after {@link Outcome#REPAIR}. This is the longest prefix whose
+     * entries can be verified as this member's own or as committed.
      *
-     * @param count of records, above zero.
-     * @return as many of them, from the first on, as are proved to be what was promised here, or committed.
+     * @param count the number of records in the response; at least 1.
      */
     public int provedCount(final int count) {
         int proved = 1;
@@ -367,10 +383,10 @@ public final class Repair {
     }
 
     /**
-     * What a {@link Message#FETCH_RESPONSE} brought that was answered with {@link Outcome#REPAIR} is in the log, durably, as far as it could be used.
-     * Say {@link LogEvents#onDurable} afterwards: this member may count for more now.
+     * Reports that the usable records of a {@link Message#FETCH_RESPONSE} are durably in the log. Call {@link LogEvents#onDurable} afterwards,
+     * because the intact prefix may have grown.
      *
-     * @param isMismatch true when a record was whole and of another history.
+     * @param isMismatch true if a record was intact but belonged to a diverged log.
      * @return {@link Outcome#TRUNCATE} or {@link Outcome#DONE}.
      */
     public int onWritten(final boolean isMismatch) {
@@ -389,28 +405,27 @@ public final class Repair {
     }
 
     /**
-     * A damaged entry that only snapshots of the others include: one of them must be installed, in whatever role this member is. A leader that has
-     * proposed something leads no more by then, or will not in a moment.
-     *
-     * @return a member that has one, or {@link RaftCore#NONE}.
+     * Returns a member that has compacted the damaged entry, or {@link RaftCore#NONE}. This member must then install that member's snapshot, whatever
+     * its own role. A leader that has proposed entries steps down first.
      */
     public int snapshotSource() {
         return compactedAt;
     }
 
-    /** @return the first damaged entry where everybody was asked and none who answered can help, 0 when there is none. */
+    /** Returns the first damaged index if all peers were asked and none has supplied the entry for several election timeouts, or else 0. */
     public long unrepairableIndex() {
         final boolean isInVain = index > 0 && everybodyAsked && source == NONE && compactedAt == NONE;
         return isInVain && state.nowNs - wantedSinceNs > IN_VAIN_AFTER * state.settings.electionTimeoutMaxNs() ? index : 0;
     }
 
-    /** @return the first damaged entry, 0 for none. */
+    /** Returns the index of the entry being repaired, or 0 if there is none. */
     long index() {
         return index;
     }
 
     /**
-     * Records of the log were found to be damaged, as {@link RaftLog#faultyFrom} says: this member counts only for what is whole in front of them.
+     * Reports newly found damage ({@link RaftLog#faultyFrom}) and starts its repair. Until then only the intact prefix of the log is acknowledged and
+     * counted.
      */
     public void onFaults() {
         state.heldIndex = Math.min(state.heldIndex, state.log.faultyFrom(0) - 1);
@@ -420,23 +435,28 @@ public final class Repair {
         pursue();
     }
 
-    /** @return true while this member was elected and proposes nothing yet, since its log is damaged: it leads no more if it installs a snapshot. */
+    /**
+     * Returns true while this member is an elected leader that has proposed nothing because its log is damaged. It steps down if it installs a
+     * snapshot.
+     */
     public boolean isRepairingLeader() {
         return state.isLeader() && leader.isNoOpDue() && !state.isIntact();
     }
 
     /**
-     * Whether entries behind the end of the log may have been promised of which nothing is left. They may have been acknowledged to the leader of the
-     * present term, so an entry of that term proves nothing about them: this member follows nobody before there is another term.
-     *
-     * @param isLost true at start where the log says so.
+     * Sets whether acknowledged entries may have vanished from the end of the log, as recovery reports at startup. They may have been acknowledged to
+     * the current term's leader, so an entry of that term does not prove that they are back. This member therefore follows no leader until the term
+     * changes.
      */
     public void endLost(final boolean isLost) {
         state.endLost = isLost;
         state.endLostTerm = isLost ? state.term : 0;
     }
 
-    /** @return true when the end was lost, and all of it that counts is back: to be stored, then {@link #endLost} may be told. */
+    /**
+     * Returns true if the log had lost its end and now contains every lost entry that may be committed. The owner persists that fact, then calls
+     * {@code endLost(false)}.
+     */
     public boolean isEndFound() {
         return state.endLost && state.term > state.endLostTerm && follower.isCaughtUpWithTerm();
     }

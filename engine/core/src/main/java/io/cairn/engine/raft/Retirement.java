@@ -1,14 +1,14 @@
 package io.cairn.engine.raft;
 
 /**
- * A member that shuts down takes no requests, but its last snapshot may take seconds. It must not lead meanwhile, or its heartbeats would keep the
- * others from electing a leader that does. So it no longer campaigns, and as leader it transfers leadership, or steps down if that fails. It still
- * votes and stores entries. The only voter leads on.
+ * Keeps leadership away from a member that is shutting down. Such a member takes no requests, but its last snapshot may take seconds, and as leader
+ * its heartbeats would prevent an election. It therefore stops campaigning, and as leader transfers leadership, or steps down if that fails. It still
+ * votes and stores entries. A sole voter stays leader.
  *
- * <p>A leader first finishes a joint configuration, for one minimum election timeout at most. The old voters may have no majority without it, so a
- * successor could not finish the change.
+ * <p>A leader first spends up to one minimum election timeout finishing a joint configuration. The old voters may have no majority without this
+ * member, in which case a successor could not finish the change.
  *
- * <p>Safety does not depend on this: a member may step down, or not campaign, at any time.
+ * <p>Safety does not depend on this class: a member may step down, or not campaign, at any time.
  */
 final class Retirement {
     private final RaftState state;
@@ -32,7 +32,7 @@ final class Retirement {
         return state.isShuttingDown && !(state.isLeader() && state.isRetiring());
     }
 
-    /** After {@link Leader#onTime}, which ends a transfer that has timed out. */
+    /** Tries one leadership transfer, then steps down. Must be called after {@link Leader#onTime}, which ends a transfer that has timed out. */
     void onTime() {
         if (!state.isRetiring() || leader.isTransferring() || isFinishingChange()) {
             return;

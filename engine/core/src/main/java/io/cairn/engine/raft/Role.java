@@ -1,15 +1,13 @@
 package io.cairn.engine.raft;
 
-/**
- * What a member currently is (Raft dissertation §3.3). The ordinal is what the role counter shows.
- */
+/** The Raft role of a member (dissertation §3.3). The ordinal is published in the role counter. */
 public enum Role {
-    /** Takes entries from a leader. */
+    /** Replicates entries from the leader and votes in elections. */
     FOLLOWER,
-    /** Asks for votes in its current term, or (PreVote) whether it would get them. */
+    /** Campaigns for leadership, in either a PreVote round or an election. */
     CANDIDATE,
-    /** The only one that appends in its term. */
+    /** Appends new entries and replicates them. There is at most one leader per term. */
     LEADER,
-    /** Receives the log but is counted in no quorum. */
+    /** Receives the log but does not count towards any quorum. */
     LEARNER
 }

@@ -1,8 +1,6 @@
 package io.cairn.engine.raft;
 
-/**
- * Changes of role: what begins and what ends when a member leads, follows again or enters another term.
- */
+/** Performs role transitions, and resets the affected parts of the core when a member becomes leader, steps down or enters a new term. */
 final class Roles {
     private final RaftState state;
     private final Outbox outbox;
@@ -34,7 +32,7 @@ final class Roles {
         leader.begin();
     }
 
-    /** A higher term was seen: enter it without a vote. */
+    /** Becomes a follower in a higher term that a message has revealed, with no vote cast. */
     void enterTerm(final long term) {
         stepDown();
         state.enterTerm(term);
@@ -42,8 +40,9 @@ final class Roles {
     }
 
     /**
-     * Within the term, or before entering another: lead no more, stand no more. With PreVote a higher term comes from somebody who was told that he
-     * would win, and is given the time for it. Without, it may come from one that cannot, who must not hold up those who can: their timers go on.
+     * Becomes a follower without a known leader. With PreVote the election timer restarts, because a higher term comes from a candidate that is
+     * likely to win and needs time to do so. Without PreVote it may come from a candidate that cannot win and must not delay the others, so only a
+     * former leader restarts its timer.
      */
     void stepDown() {
         final boolean isTimerOld = state.isLeader();
@@ -57,7 +56,10 @@ final class Roles {
         }
     }
 
-    /** The commit index of a leader moved: its removal may be settled by it, and reads may be served now. */
+    /**
+     * Called when the leader's commit index advances. The leader steps down if its own removal is now committed; otherwise waiting reads can start a
+     * ReadIndex round.
+     */
     void onCommitted() {
         if (leader.isRemoved()) {
             stepDown();

@@ -1,18 +1,18 @@
 package io.cairn.engine.raft;
 
 /**
- * Keeps leadership away from a member whose {@link Health} is bad. As leader it transfers leadership to a healthy voter. As follower it tells the
- * leader that it is unfit, and lets the others campaign first.
+ * Keeps leadership away from a member whose {@link Health} is bad. A sick leader transfers leadership to a healthy voter. A sick follower reports
+ * itself as unfit to the leader, and lets the others campaign first.
  *
- * <p>Leadership does not circle when all members are sick: a leader without a healthy successor leads on, and a member counts as unfit for a while
- * after it has recovered. A sick member still campaigns in the end, because it may be the only one whose log can win.
+ * <p>Leadership does not circulate if all members are sick: a leader without a healthy successor stays leader, and a member remains unfit for a while
+ * after it has recovered. A sick member still campaigns eventually, because it may be the only one whose log can win.
  *
- * <p>Safety does not depend on this: a member may transfer leadership, or not campaign, at any time.
+ * <p>Safety does not depend on this class: a member may transfer leadership, or not campaign, at any time.
  */
 final class SickMember {
-    /** Longest election timeouts for which a member counts as unfit after it has recovered. */
+    /** How long a member remains unfit to lead after it has recovered, in maximum election timeouts. */
     private static final int PROBATION = 20;
-    /** Election timeouts that an unfit member lets pass before it campaigns. */
+    /** The number of election timeouts that an unfit member lets pass before it campaigns. */
     private static final int TIMEOUTS_SKIPPED = 2;
     private static final int DOUBLINGS_MAX = 5;
 
@@ -22,7 +22,7 @@ final class SickMember {
     private Health health = Health.GOOD;
     private long lastSickNs;
     private long transferAtNs;
-    /** The term in which a transfer was tried during this sickness; 0 for none. */
+    /** The term of the last leadership transfer attempted since this member became sick, or 0 if there was none. */
     private long triedTerm;
     private int doublings;
     private int skipped;
@@ -34,14 +34,15 @@ final class SickMember {
     }
 
     void onHealth(final Health observed) {
-        // A drafted leader (see Elections) must follow another one to get its vote back.
+        // A leader that was elected despite having lost entries (see Elections) regains its vote only by following another leader, so it counts as
+        // degraded.
         final Health now = observed == Health.GOOD && state.isLeader() && !state.knowsItsPromises() ? Health.DEGRADED : observed;
         if (now == Health.GOOD) {
             state.isRecentlySick &= state.nowNs - lastSickNs < PROBATION * state.settings.electionTimeoutMaxNs();
             doublings = state.isRecentlySick ? doublings : 0;
         } else {
             if (health == Health.GOOD) {
-                // If all disks have stalled at once, the followers report it within this time.
+                // Delay the transfer, so that if all disks stalled at once, the followers have time to report it.
                 transferAtNs = state.nowNs + state.settings.electionTimeoutMinNs();
                 triedTerm = 0;
             }
@@ -52,8 +53,9 @@ final class SickMember {
     }
 
     /**
-     * After {@link Leader#onTime}. A transfer blocks commands until it times out, so failed ones are repeated with a backoff. It cannot succeed if
-     * the leader's disk no longer delivers the entries that the successor lacks. So a stalled leader steps down after one attempt.
+     * Tries to transfer leadership away from a sick leader. Must be called after {@link Leader#onTime}. A transfer blocks commands until it times
+     * out, so failed transfers are retried with a backoff. A stalled leader steps down after one attempt, because its disk may never deliver the
+     * entries that the successor lacks.
      *
      * @return true if this member has stepped down.
      */
@@ -76,9 +78,10 @@ final class SickMember {
     }
 
     /**
-     * A command is about to be refused for lack of space. The first transfer of a term does not wait then, so that clients are redirected instead.
+     * Called when the leader is about to reject a command for lack of space. The first transfer of a term then starts immediately, so that clients
+     * are redirected instead.
      *
-     * @return true if another member is to lead.
+     * @return true if a leadership transfer has started.
      */
     boolean onVolumeFull() {
         final int successor = triedTerm == state.term ? RaftState.NONE : leader.fitSuccessor();
@@ -92,7 +95,7 @@ final class SickMember {
         return leader.transfer(successor) == Proposal.ACCEPTED;
     }
 
-    /** The election timer has expired. @return true if this member lets the others go first. */
+    /** Called on an election timeout. Returns true if this member is unfit and skips the campaign so that the others can go first. */
     boolean skipsElection() {
         if (state.leaderId != RaftState.NONE) {
             skipped = 0;

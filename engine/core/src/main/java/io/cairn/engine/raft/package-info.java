@@ -1,8 +1,8 @@
 /**
- * The protocol core: roles, terms, votes, quorums and the commit rule, as a state machine that is fed facts and asked for decisions.
+ * The Raft protocol core: roles, terms, votes, quorums and the commit rule, as a deterministic state machine that takes events and returns actions.
  *
- * <p>Nothing here starts a thread, touches a file, opens a socket, reads a clock or draws a random number: time, seeds and completions are
- * arguments. The same class therefore runs in production, in a unit test and in a simulator. Source: Ongaro, <i>Consensus: Bridging Theory
- * and Practice</i> (2014), chapters 3, 4 and 6.
+ * <p>This package uses no threads, files, sockets, clocks or random sources: time, seeds and I/O completions are arguments. The same code therefore
+ * runs in production, in unit tests and in the simulator. Section numbers refer to Ongaro, <i>Consensus: Bridging Theory and Practice</i> (2014),
+ * mainly chapters 3, 4 and 6.
  */
 package io.cairn.engine.raft;
