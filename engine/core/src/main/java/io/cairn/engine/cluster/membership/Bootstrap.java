@@ -6,21 +6,20 @@ import io.cairn.engine.raft.Membership;
 import java.util.Objects;
 
 /**
- * A blank directory's way into a cluster. It hears the others of its list and either founds a cluster with them, or learns which one they belong to
- * and waits to be taken up.
+ * Decides how a member with an empty data directory gets into a cluster. From the {@link Hello} messages of the other initial members, it either
+ * bootstraps a new cluster with them, or learns the id of their existing cluster and waits to be added.
  *
- * <p><b>Founding needs no vote.</b> Every member draws its incarnation before it says a word, durably. The cluster's identity is a function of all of
- * them, so whoever has heard every member of the list computes the same identity and the same first configuration, in any order and again after any
- * crash; there is nothing to agree on beyond having heard everybody. Two foundings with one directory lost in between have different identities, and
- * members of different clusters do not hear each other.
+ * <p><b>Bootstrap needs no election.</b> Each member persists its random incarnation before it sends anything. The cluster id is a hash of all
+ * incarnations, so every member that has heard from all the others computes the same id and first configuration, in any order and again after a
+ * crash. If a data directory is lost between two attempts, the attempts have different cluster ids, and members of different clusters ignore each
+ * other.
+ * <ul>
+ * <li>{@link #founded} is set once every other listed member is empty, is bootstrapping with the same list, or already belongs to the cluster that
+ * this member would create.</li>
+ * <li>{@link #clusterId} is set once any member reports that it belongs to a cluster.</li>
+ * </ul>
  *
- * <pre>
- *   every other member of the list is blank, or founding with the same list, or belongs to the very cluster that this one would found ──► {@link
- *   #founded} any member belongs to a cluster                                                                                    ──► {@link
- *   #clusterId}
- * </pre>
- *
- * <p>Owner: one thread.
+ * <p>Not thread-safe.
  */
 public final class Bootstrap {
     private static final long FNV_BASIS = 0xCBF2_9CE4_8422_2325L;
@@ -39,8 +38,8 @@ public final class Bootstrap {
     private ClusterConfiguration founded;
 
     /**
-     * @param list        the members at the first start, with endpoints, all of them voters; this one among them.
-     * @param isFounding  whether it was told to found a cluster.
+     * @param list the initial members with their endpoints. All are voters, and this member must be among them.
+     * @param isFounding true if this member was configured to bootstrap a cluster.
      */
     public Bootstrap(final int selfId, final long incarnation, final ClusterConfiguration list, final boolean isFounding) {
         if (incarnation == 0 || !list.membership().isMember(selfId)) {
@@ -54,7 +53,7 @@ public final class Bootstrap {
         look();
     }
 
-    /** @return a number that is equal wherever the list is. */
+    /** Returns a hash of the member ids and endpoints, by which members check that they were started with the same list. */
     public static long hashOf(final ClusterConfiguration list) {
         long hash = FNV_BASIS;
         for (long rest = list.membership().members(); rest != 0; rest &= rest - 1) {
@@ -67,7 +66,7 @@ public final class Bootstrap {
         return hash;
     }
 
-    /** Another member said what it is. */
+    /** Records a peer's {@link Hello} and checks whether the cluster can now be bootstrapped. */
     public void onIntroduction(final Hello introduction) {
         final int from = introduction.from;
         if (from == selfId || from < 0 || from >= Membership.MEMBERS_MAX || introduction.incarnation == 0) {
@@ -121,27 +120,26 @@ public final class Bootstrap {
         return hash >>> 1 | 1;
     }
 
-    /** @return the first configuration, with the cluster's identity and every member's incarnation; null until all of the list were heard. */
+    /** Returns the first configuration, with the cluster id and every member's incarnation, or null while the cluster cannot be bootstrapped yet. */
     public ClusterConfiguration founded() {
         return founded;
     }
 
-    /** @return the cluster that another member says it belongs to; 0 until one does. */
+    /** Returns the id of the cluster that a peer reports belonging to, or 0 if no peer has reported one. */
     public long clusterId() {
         return clusterId;
     }
 
-    /** @return {@link Hello#BLANK} or {@link Hello#FOUNDING}. */
+    /** Returns the status that this member announces: {@link Hello#BLANK} or {@link Hello#FOUNDING}. */
     public int standing() {
         return isFounding ? Hello.FOUNDING : Hello.BLANK;
     }
 
-    /** @return hash of the list, for others to compare. */
     public long listHash() {
         return listHash;
     }
 
-    /** @return mask of the members of the list that were not heard yet. */
+    /** Returns the bit mask of the initial members that have not sent a {@link Hello} yet. */
     public long unheard() {
         long unheard = others();
         for (long rest = unheard; rest != 0; rest &= rest - 1) {
@@ -153,7 +151,7 @@ public final class Bootstrap {
         return unheard;
     }
 
-    /** @return mask of the members of the list that found a cluster with another list. */
+    /** Returns the bit mask of the initial members that are bootstrapping with a different member list. */
     public long contradicting() {
         long mask = 0;
         for (long rest = others(); rest != 0; rest &= rest - 1) {

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * A {@link ClusterConfiguration} as bytes, in configuration entries and snapshot manifests. Little-endian:
+ * Encodes and decodes a {@link ClusterConfiguration} for configuration entries and snapshot manifests. The layout is little-endian:
  *
  * <pre>
  *   0             4           8            16         24         32       40               48          56
@@ -20,18 +20,18 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   member: id i32 | endpoint length i32 | incarnation i64 | endpoint (UTF-8, HOST:PORT)
  * </pre>
  *
- * The sets are masks by member id; the list has the members that have an incarnation or an endpoint, by ascending id.
+ * <p>The sets are bit masks by member id. The list contains the members that have an incarnation or an endpoint, by ascending id.
  *
- * <p>Version 5 has {@code historyId i64 | featureLevel i32} after {@code clusterId}. A cluster at {@link FeatureLevel#BASE} still writes version 4,
- * which its older members read.
+ * <p>Version 5 adds {@code historyId i64 | featureLevel i32} after {@code clusterId}. A cluster at {@link FeatureLevel#BASE} still writes version 4,
+ * so that members of older releases can read it.
  */
 public final class ConfigurationCodec {
-    /** Flag of the configuration record that starts a recovered cluster: no session id issued before it is valid after it. */
+    /** Marks the first configuration record of a recovered cluster. Session ids issued before this record are invalid after it. */
     public static final int FLAG_NEW_HISTORY = 1;
 
     private static final int VERSION = 5;
     private static final int VERSION_WITHOUT_LEVEL = 4;
-    /** The last version without the identity of the cluster. */
+    /** The last format version that has no cluster id. */
     private static final int VERSION_WITHOUT_CLUSTER = 3;
     private static final int MASKS_OFFSET = 8;
     private static final int MASKS = 5;
@@ -85,15 +85,12 @@ public final class ConfigurationCodec {
         return buffer.byteArray();
     }
 
-    /** @throws IllegalArgumentException when the bytes are not one. */
+    /** @throws IllegalArgumentException if the bytes are not a valid configuration. */
     public static ClusterConfiguration decode(final byte[] bytes) {
         return decode(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
-    /**
-     * @param length in bytes.
-     * @throws IllegalArgumentException when the bytes are not one.
-     */
+    /** @throws IllegalArgumentException if the bytes are not a valid configuration, or its feature level is too high for this program. */
     public static ClusterConfiguration decode(final DirectBuffer buffer, final int start, final int length) {
         final int version = length < Integer.BYTES ? 0 : buffer.getInt(start, LITTLE_ENDIAN);
         final int headerLength = headerLength(version);

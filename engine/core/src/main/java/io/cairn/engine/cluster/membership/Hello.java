@@ -3,35 +3,34 @@ package io.cairn.engine.cluster.membership;
 import io.cairn.engine.raft.FeatureLevel;
 
 /**
- * What a member says of itself, unasked and again and again, to every member that it knows of. Binds nobody. Reused, never kept.
+ * The status message that each member periodically sends to every peer it knows. It is informational and changes no Raft state. Instances are reused,
+ * so receivers must not retain them.
  */
 public final class Hello {
-    /** The directory has never been part of a cluster, and waits for one that takes it up. */
+    /** The sender's data directory has never been part of a cluster, and the sender is waiting to be added to one. */
     public static final int BLANK = 1;
-    /** As {@link #BLANK}, and told to found a cluster with the others of its list. */
+    /** The sender's data directory is empty, and the sender is configured to bootstrap a cluster with the other initial members. */
     public static final int FOUNDING = 2;
-    /** The directory belongs to a cluster. */
+    /** The sender's data directory belongs to a cluster. */
     public static final int MEMBER = 3;
 
-    /** Member that says it. */
     public int from;
-    /** Member that it is for. */
     public int to;
-    /** {@link #BLANK}, {@link #FOUNDING} or {@link #MEMBER}. */
+    /** The sender's status: {@link #BLANK}, {@link #FOUNDING} or {@link #MEMBER}. */
     public int standing;
-    /** Identity of the sender's directory. */
+    /** The random id of the sender's data directory. */
     public long incarnation;
-    /** Of the sender's cluster; 0 where it has none. */
+    /** The id of the sender's cluster, or 0 if it has none. */
     public long clusterId;
-    /** Equal wherever the list of members at the first start is. */
+    /** The hash of the sender's initial member list; see {@link Bootstrap#hashOf}. */
     public long listHash;
-    /** The highest {@link FeatureLevel} that the sender understands. */
+    /** The highest {@link FeatureLevel} that the sender supports. */
     public int featureLevel = FeatureLevel.CURRENT;
-    /** The sender has had no introduction from the receiver lately. Set by the transport. */
+    /** True if the sender has not received a Hello from the receiver recently. Set by the transport. */
     public boolean isUnheard;
-    /** What the sender says of its state machine. */
+    /** The name, version and recent effect hashes of the sender's state machine. */
     public final MachineReport machine = new MachineReport();
-    /** HOST:PORT, the first of the sender's ports; empty in shared memory. */
+    /** The sender's HOST:PORT, where PORT is its base port. Empty for the shared-memory transport. */
     public String endpoint = "";
 
     @Override

@@ -5,19 +5,22 @@ import io.cairn.engine.net.Endpoints;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long an empty directory that is alone in its list listens for an existing cluster before it bootstraps one. The owner reports the time that it
- * has really listened, so a pause of the process does not count. Owner: one thread.
+ * The time that an empty member, alone in its initial member list, listens for an existing cluster before it bootstraps a new one. The caller reports
+ * the time actually spent listening, so a process pause does not count. Not thread-safe.
  */
 public final class ListeningPeriod {
     private static final long ADDRESS_NS = TimeUnit.SECONDS.toNanos(2);
-    /** The name may have a new address, which the JVMs of the other members see only after their cache of 30 seconds. */
+    /**
+     * The period if the endpoint is a host name. The name may have a new address, which the peers see only after their JVM's 30-second DNS cache
+     * expires.
+     */
     private static final long NAME_NS = TimeUnit.SECONDS.toNanos(35);
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final long periodNs;
     private long listenedNs;
 
-    /** @param endpoint of this member; null in shared memory. */
+    /** @param endpoint this member's HOST:PORT, or null for the shared-memory transport. */
     public ListeningPeriod(final boolean isNeeded, final String endpoint) {
         periodNs = !isNeeded ? 0 : endpoint != null && isName(Endpoints.host(endpoint)) ? NAME_NS : ADDRESS_NS;
     }
@@ -30,7 +33,7 @@ public final class ListeningPeriod {
         listenedNs += durationNs;
     }
 
-    /** @param isHandshaking whether a member has begun to authenticate, and has not introduced itself yet. */
+    /** @param isHandshaking true if a peer has started to authenticate but has not sent a Hello yet, which extends the period. */
     public boolean isOver(final boolean isHandshaking) {
         return periodNs == 0 || listenedNs >= periodNs + (isHandshaking ? HANDSHAKE_NS : 0);
     }

@@ -8,36 +8,36 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The part of a {@link Hello} that describes the sender's state machine. It follows the endpoint, where releases below feature level 2 ignore it:
+ * The part of a {@link Hello} that describes the sender's state machine. It is encoded after the endpoint, so releases below feature level 2 ignore
+ * it:
  *
  * <pre>
  *   version i32 | name length u8 | name (ASCII) | count u8 | count x RangeHash
  * </pre>
  *
- * Reused, never kept. Owner: one thread.
+ * <p>Instances are reused, so receivers must not retain them. Not thread-safe.
  */
 public final class MachineReport {
     private static final int NAME_LENGTH_MAX = 64;
-    /** Introductions are sent four times as often as marks are logged, so a few can be lost. */
+    /** The number of hashes per report. Hellos are sent four times as often as hashes are produced, so a few lost Hellos lose no hash. */
     private static final int HASHES_MAX = 3;
     private static final int NAME_LENGTH_OFFSET = Integer.BYTES;
     private static final int NAME_OFFSET = NAME_LENGTH_OFFSET + 1;
 
-    /** Name of the machine; empty if the sender's release does not say it. */
+    /** The state machine's name, or empty if the sender's release does not report it. */
     public String name = "";
-    /** The newest version that the sender's code implements. */
+    /** The newest state machine version that the sender's code implements. */
     public int version;
-    /** The sender's newest hashes; none for the key-value machine. */
+    /** The sender's most recent effect hashes. Empty for the built-in key-value state machine. */
     public final RangeHashes hashes = new RangeHashes(HASHES_MAX);
 
-    /** Makes this a copy of another. */
     public void set(final MachineReport other) {
         name = other.name;
         version = other.version;
         hashes.set(other.hashes);
     }
 
-    /** @return the number of bytes written; 0 without a name. */
+    /** Encodes the report and returns its length in bytes. A report without a name is not written, and has length 0. */
     public int encode(final MutableDirectBuffer buffer, final int offset) {
         if (name.isEmpty()) {
             return 0;
@@ -54,9 +54,8 @@ public final class MachineReport {
     }
 
     /**
-     * Bytes that are no report read as an empty one. Allocates only for a name that differs from the last.
-     *
-     * @param length of the rest of the message.
+     * Decodes a report from the remaining {@code length} bytes of a Hello. Invalid bytes yield an empty report. Allocates only if the name has
+     * changed.
      */
     public void decode(final DirectBuffer buffer, final int offset, final int length) {
         hashes.clear();
@@ -75,7 +74,7 @@ public final class MachineReport {
         }
     }
 
-    /** @return false if the name is not printable. */
+    /** Reads the state machine's name. Returns false if it is not printable ASCII. */
     private boolean readName(final DirectBuffer buffer, final int offset, final int length) {
         boolean isSame = name.length() == length;
         for (int i = 0; i < length; i++) {

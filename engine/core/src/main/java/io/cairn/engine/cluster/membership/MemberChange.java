@@ -2,17 +2,14 @@ package io.cairn.engine.cluster.membership;
 
 import io.cairn.engine.raft.Membership;
 
-/**
- * What a person wants of the members, edit by edit, judged against those that there are; then one change. Owner: one thread.
- */
+/** Validates an operator's membership edits against the current membership and combines them into one change. Not thread-safe. */
 public final class MemberChange {
-    /** A new member that is to vote once it has caught up. */
+    /** Adds a member that becomes a voter once it has caught up. */
     public static final int ADD = 1;
-    /** A new member that never votes. */
+    /** Adds a member that stays a learner. */
     public static final int ADD_LEARNER = 2;
-    /** A member that is to leave. */
     public static final int REMOVE = 3;
-    /** A learner that is to vote. */
+    /** Promotes a learner to a voter. */
     public static final int PROMOTE = 4;
 
     private final Membership before;
@@ -20,9 +17,7 @@ public final class MemberChange {
     private long voters;
     private long learners;
 
-    /**
-     * @param before the members; where a change waits for members to catch up, what it is to come to counts.
-     */
+    /** @param before the current membership. If it is staging a change, the edits apply to the target of that change. */
     public MemberChange(final Membership before) {
         this.before = before;
         named = before;
@@ -31,11 +26,11 @@ public final class MemberChange {
     }
 
     /**
-     * One edit.
+     * Applies one edit to the change.
      *
-     * @param action      of the constants above.
-     * @param incarnation of its directory where it is new; 0 where that is not known.
-     * @return null, or why it cannot be, in a sentence.
+     * @param action {@link #ADD}, {@link #ADD_LEARNER}, {@link #REMOVE} or {@link #PROMOTE}.
+     * @param incarnation the incarnation of a new member, or 0 if it is unknown.
+     * @return null on success, or else a message that explains why the edit is invalid.
      */
     public String edit(final int action, final int id, final long incarnation) {
         if (id < 0 || id >= Membership.MEMBERS_MAX) {
@@ -76,7 +71,7 @@ public final class MemberChange {
         return null;
     }
 
-    /** @return null, or why all edits together cannot be, in a sentence. */
+    /** Returns a message that explains why the combined edits cannot be proposed, or null if they can. */
     public String refusal() {
         if (before.isJoint()) {
             return "another change is under way (" + before + "): try again when it is done";
@@ -85,8 +80,9 @@ public final class MemberChange {
     }
 
     /**
-     * @param working mask of the members that are known to acknowledge entries.
-     * @return null, or why the voters after the change would have no quorum, in a sentence.
+     * Returns an error message if the voters after the change would have no working quorum, or else null.
+     *
+     * @param working bit mask of the members that are known to acknowledge entries.
      */
     public String quorumLoss(final long working) {
         if (voters == before.voters() || Long.bitCount(voters & working) > Long.bitCount(voters) / 2) {
@@ -96,7 +92,7 @@ public final class MemberChange {
             Membership.text(voters & ~working) + " are down, behind or have a failing disk; repair or remove those first, or use --force";
     }
 
-    /** @return the membership to propose; only where nothing refuses. */
+    /** Returns the membership to propose. Call only if {@link #refusal()} returned null. */
     public Membership next() {
         return named.change(voters, learners);
     }

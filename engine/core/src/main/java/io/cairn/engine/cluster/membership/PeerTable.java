@@ -3,9 +3,7 @@ package io.cairn.engine.cluster.membership;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 
-/**
- * Whom this member has heard of, with what they said last. Owner: one thread. Allocates only for a name that is new.
- */
+/** The contents of the latest {@link Hello} from each peer. Not thread-safe. Allocates only for a new endpoint. */
 public final class PeerTable {
     private final long[] incarnations = new long[Membership.MEMBERS_MAX];
     private final long[] clusterIds = new long[Membership.MEMBERS_MAX];
@@ -14,15 +12,11 @@ public final class PeerTable {
     private final int[] featureLevels = new int[Membership.MEMBERS_MAX];
     private final String[] endpoints = new String[Membership.MEMBERS_MAX];
 
-    /** Nobody is known. */
+    /** Creates an empty table. */
     public PeerTable() {
     }
 
-    /**
-     * A member introduced itself.
-     *
-     * @param nowNs monotonic time.
-     */
+    /** Records a peer's Hello, received at the monotonic time {@code nowNs}. */
     public void onIntroduction(final Hello introduction, final long nowNs) {
         final int id = introduction.from;
         if (incarnations[id] != introduction.incarnation) {
@@ -37,12 +31,12 @@ public final class PeerTable {
         }
     }
 
-    /** @return incarnation it said last; 0 where it was never heard. */
+    /** Returns the incarnation that a peer last reported, or 0 if it has never sent a Hello. */
     public long incarnation(final int id) {
         return incarnations[id];
     }
 
-    /** @return those of the members that have never introduced themselves. */
+    /** Returns the bit mask of the given members that have never sent a Hello. */
     public long unheard(final long members) {
         long unheard = 0;
         for (long rest = members; rest != 0; rest &= rest - 1) {
@@ -51,21 +45,20 @@ public final class PeerTable {
         return unheard;
     }
 
-    /** @return cluster it says it belongs to; 0 for none. */
+    /** Returns the cluster id that a peer last reported, or 0 for none. */
     public long clusterId(final int id) {
         return clusterIds[id];
     }
 
-    /** @return true if the member was heard and last advertised a lower level. */
+    /** Returns true if a peer has sent a Hello and last advertised a feature level below {@code level}. */
     public boolean isBelow(final int id, final int level) {
         return incarnations[id] != 0 && featureLevels[id] < level;
     }
 
     /**
-     * @param members mask of other members.
-     * @param nowNs   monotonic time.
-     * @param forNs   how recently each must have been heard: a silent member may come back with an older program.
-     * @return the highest feature level that this program and all of them are known to understand.
+     * Returns the highest feature level that this program and all peers in the bit mask {@code members} are known to support.
+     *
+     * @param forNs how recently each peer must have sent a Hello. A silent peer may come back with an older release, so it counts as the base level.
      */
     public int commonLevel(final long members, final long nowNs, final long forNs) {
         int level = FeatureLevel.CURRENT;
@@ -76,26 +69,21 @@ public final class PeerTable {
         return level;
     }
 
-    /** @return where it says it is to be found; null where it was never heard or is in shared memory. */
+    /** Returns the endpoint that a peer last advertised, or null if it has never sent a Hello or uses shared memory. */
     public String endpoint(final int id) {
         return endpoints[id];
     }
 
     /**
-     * @param nowNs monotonic time.
-     * @param forNs how long it must have said the same, and how recently it must have said anything.
-     * @return the incarnation that it has been saying all that time; 0 where it has not. Two processes under one id contradict each other for ever.
+     * Returns a peer's incarnation if it has been unchanged for {@code forNs} and was reported within the last {@code forNs}, or else 0. If two
+     * processes run with the same member id, the incarnation keeps alternating and the result stays 0.
      */
     public long settledIncarnation(final int id, final long nowNs, final long forNs) {
         final boolean settled = incarnations[id] != 0 && nowNs - sinceNs[id] >= forNs && nowNs - heardNs[id] <= forNs;
         return settled ? incarnations[id] : 0;
     }
 
-    /**
-     * @param nowNs monotonic time.
-     * @param forNs how recently.
-     * @return true when it was heard since.
-     */
+    /** Returns true if a peer has sent a Hello within the last {@code forNs}. */
     public boolean isPresent(final int id, final long nowNs, final long forNs) {
         return incarnations[id] != 0 && nowNs - heardNs[id] <= forNs;
     }

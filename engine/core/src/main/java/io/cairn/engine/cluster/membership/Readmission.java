@@ -3,27 +3,27 @@ package io.cairn.engine.cluster.membership;
 import io.cairn.engine.raft.Membership;
 
 /**
- * What a leader does about a member whose directory is another one than the configuration names: its disk was lost, or it may have forgotten what it
- * acknowledged (dissertation §4 with incarnations). One member at a time, one step at a time, each a configuration entry that is committed before the
- * next:
+ * Computes the leader's steps for readmitting a member whose incarnation differs from the one in the configuration, because its disk was replaced or
+ * it may have lost acknowledged entries (dissertation chapter 4, extended with incarnations). Members are readmitted one at a time. Each step is a
+ * configuration entry that commits before the next. If the member now reports incarnation B:
  *
  * <pre>
- *   voter, incarnation A    hears B ──► leaves the voters by a joint change, as a learner without incarnation: nothing that A or B says counts
- *   learner, no incarnation hears B ──► learner of incarnation B that is to vote: promoted by a joint change once it has caught up
- *   learner, incarnation A  hears B ──► learner of incarnation B (or still to vote, where it was to)
+ *  voter, incarnation A    ──► demoted by joint consensus to a learner without incarnation; neither A nor B counts
+ *  learner, no incarnation ──► learner with incarnation B, promoted by joint consensus once it has caught up
+ *  learner, incarnation A  ──► learner with incarnation B; a pending promotion stays pending
  * </pre>
  *
- * <p><b>Why not in one step.</b> B holds nothing of what A acknowledged. If B counted as a voter at once, a quorum of B and another could miss an
- * entry that A and a third committed. It counts only as a learner that caught up.
+ * <p><b>Why not in one step.</b> B may have none of the entries that A acknowledged. If B became a voter immediately, B and a second member could
+ * form a quorum that lacks an entry committed by A and a third. B therefore votes only after it has caught up as a learner.
  *
- * <p><b>Never less quorum.</b> A voter of another incarnation counts for nothing already, so to let it go takes no vote from anybody; and both the
- * change and everything after it need a majority of those that are left, which the leader has, or it would not lead.
+ * <p><b>Availability does not decrease.</b> A voter with the wrong incarnation already counts in no quorum, so demoting it loses no vote. The change
+ * and all later entries need a majority of the remaining voters, which the leader already has.
  */
 public final class Readmission {
-    /** Who says what about itself. */
+    /** Supplies the incarnation that each peer currently reports. */
     @FunctionalInterface
     public interface Heard {
-        /** @return the incarnation it is of, as it has been saying for a while; 0 where nothing is known. */
+        /** Returns the incarnation that a peer has reported consistently for a while, or 0 if there is none. */
         long incarnation(int id);
     }
 
@@ -31,12 +31,9 @@ public final class Readmission {
     }
 
     /**
-     * The next step, if there is one.
+     * Returns the membership that the leader {@code selfId} should propose next, or null if no step is due.
      *
-     * @param membership in force, committed.
-     * @param selfId     the leader.
-     * @param heard      what the others say.
-     * @return the membership to propose; null when nothing is to be done now.
+     * @param membership the current membership, which must be committed.
      */
     public static Membership next(final Membership membership, final int selfId, final Heard heard) {
         if (membership.isJoint()) {
