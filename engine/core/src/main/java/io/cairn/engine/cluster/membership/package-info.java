@@ -1,5 +1,6 @@
 /**
- * Bootstrap and membership: members exchange hellos, empty members bootstrap a cluster, and a leader readmits a member that lost its directory. Also
- * the encoding of configurations. Pure decisions, as in {@code engine.raft}: no thread, clock, file or socket.
+ * Cluster bootstrap and membership: members exchange Hello messages, empty members bootstrap a cluster, and the leader readmits a member that has
+ * lost its data directory. Also contains the encoding of configurations. Like {@code engine.raft}, this package uses no threads, clocks, files or
+ * sockets.
  */
 package io.cairn.engine.cluster.membership;
