@@ -10,23 +10,26 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The configuration in force: that of the newest configuration entry in the log, or of the snapshot where the log has none. Owner: the Sequencer's
- * thread.
+ * Tracks the current cluster configuration: the newest configuration entry in the log, or the snapshot's configuration if the log has none. Owned by
+ * the Sequencer's thread.
  *
- * <p>The log may have let go of the newest entry meanwhile, behind a snapshot that this node took itself: a conflict cuts what came after it, and the
- * configuration that entry brought is in force still. So those that were in force are known besides what the log and the snapshot of the start say.
- * To go back to that snapshot's would be to count as voters who were removed long ago, and to elect a second leader with them (seed 20229).
+ * <p>Recent configurations are also kept in memory. If a truncation removes the newest configuration entry, the previous one applies again, but the
+ * log may have compacted that entry after a local snapshot. Falling back to the snapshot loaded at startup instead would count long-removed members
+ * as voters, and they could elect a second leader.
  *
- * <p><b>Which cluster.</b> Entries say who the members are; which cluster this is they say only where nothing else is known. A cluster with which
- * one member goes on after a lost majority has another identity, and its log names the old one first: a member that is sent that log would take the
- * old name half way, and neither hear its leader any more nor be heard. So a directory that was taken up belongs to the cluster that took it up.
+ * <p><b>Cluster id.</b> A member that joined with an empty directory keeps the id of the cluster that added it, and ignores the id in configuration
+ * entries. A cluster that was recovered after losing its majority has a new id, but its early log entries still carry the old one. A new member
+ * replaying that log would otherwise switch to the old id halfway, and lose contact with its leader.
  */
 public final class Configurations {
-    /** A conflict cuts what is not committed, and at most one change of members is on its way at a time: two are enough. */
+    /**
+     * The number of recent configurations kept in memory. Two would suffice, because only uncommitted entries are truncated and at most one
+     * configuration entry is uncommitted.
+     */
     private static final int KNOWN_MAX = 16;
 
     private final WriteAheadLog log;
-    /** In the order of their entries, the newest last. */
+    /** The recent configurations in log order, newest last. */
     private final Deque<Known> known = new ArrayDeque<>();
     private ClusterConfiguration ofSnapshot;
     private long snapshotIndex;
@@ -36,9 +39,8 @@ public final class Configurations {
     private boolean hasGap;
 
     /**
-     * @param log           opened.
-     * @param ofSnapshot    what the restored snapshot says, or what the node was started with.
-     * @param snapshotIndex 0 where it is in no log.
+     * @param ofSnapshot the configuration in the restored snapshot, or the initial one if there is no snapshot.
+     * @param snapshotIndex the last index of that snapshot, or 0 for the initial configuration.
      */
     Configurations(final WriteAheadLog log, final ClusterConfiguration ofSnapshot, final long snapshotIndex) {
         this.log = log;
@@ -47,17 +49,13 @@ public final class Configurations {
         truncatedTo(log.lastIndex());
     }
 
-    /**
-     * What the entries say is said of that cluster from now on.
-     *
-     * @param id of the cluster that took this directory up.
-     */
+    /** Sets the id of the cluster that added this member. From now on it overrides the cluster id in configuration entries. */
     void belongTo(final long id) {
         clusterId = id;
         adopt(index, current);
     }
 
-    /** @return the cluster that took this directory up; 0 where none did, and the configurations say it. */
+    /** Returns the id of the cluster that added this member, or 0 if the id comes from the configuration entries. */
     long belongsTo() {
         return clusterId;
     }
@@ -81,20 +79,20 @@ public final class Configurations {
         truncatedTo(log.lastIndex());
     }
 
-    /** Entries between the snapshot and the log are missing. Any of them may have changed the members. */
+    /** Records that entries between the snapshot and the start of the log are missing. Any of them may have changed the membership. */
     void onGap() {
         hasGap = true;
     }
 
-    /** @return false while the newest configuration may be in the gap before the log. */
+    /** Returns false while the newest configuration entry may be among the missing entries between the snapshot and the log. */
     boolean isKnown() {
         return !hasGap || index > snapshotIndex;
     }
 
     /**
-     * A snapshot of entries that were already known to be committed has replaced the state.
+     * Called after a received snapshot of entries already known to be committed has replaced the state, which closes any gap before the log.
      *
-     * @return true if the current configuration is now the snapshot's.
+     * @return true if the snapshot's configuration has become the current one.
      */
     boolean closeGap(final long entryIndex, final ClusterConfiguration configuration) {
         if (!isKnown()) {
@@ -109,14 +107,17 @@ public final class Configurations {
         return false;
     }
 
-    /** The cluster was founded with this; nothing in the log says anything else yet. */
+    /** Adopts the first configuration of a newly bootstrapped cluster. The log has no configuration entry yet. */
     void founded(final ClusterConfiguration configuration) {
         ofSnapshot = configuration;
         known.clear();
         truncatedTo(log.lastIndex());
     }
 
-    /** The log ends here now: what does the newest configuration entry say that is left in it, or that it let go of before? */
+    /**
+     * Recomputes the current configuration for a log that ends at {@code lastIndex}. It is the newest configuration entry up to that index, whether
+     * still in the log or already compacted.
+     */
     void truncatedTo(final long lastIndex) {
         while (!known.isEmpty() && known.peekLast().index() > lastIndex) {
             known.removeLast();
@@ -145,9 +146,9 @@ public final class Configurations {
         }
     }
 
-    /** One that is damaged in a member's log is adopted when it is repaired; the one before it is in force meanwhile. */
+    /** Reads a configuration entry, and returns false if it is damaged. The previous configuration then applies until the entry is repaired. */
     private static boolean isRead(final LogCursor cursor, final long found) {
-        // A repair may end between a look at the entry and the question whether it is damaged: the second look finds it whole then.
+        // A repair may finish between the failed read and the check for damage. The second attempt then finds the entry intact.
         for (int look = 0; look < 2; look++) {
             if (isWhole(cursor, found)) {
                 return true;

@@ -8,7 +8,7 @@ import io.cairn.wal.LogRepair;
 import io.cairn.wal.WriteAheadLog;
 
 /**
- * The terms of the write-ahead log and its configuration, as the protocol core asks for them, and what of it is damaged. Owner thread: Sequencer.
+ * Adapts the write-ahead log to {@link RaftLog}, giving the Raft core its terms, configuration and damaged ranges. Owned by the Sequencer's thread.
  */
 final class LogTerms implements RaftLog {
     private static final long CHAIN_MASK = 0xFFFF_FFFFL;
@@ -25,23 +25,22 @@ final class LogTerms implements RaftLog {
         repairs = log.repairs();
     }
 
-    /**
-     * A snapshot was installed: what it includes need not be repaired.
-     *
-     * @param index last entry it includes.
-     */
+    /** Records that an installed snapshot includes the entries up to {@code index}, so damage among them needs no repair. */
     void covered(final long index) {
         coveredIndex = index;
     }
 
-    /** What is damaged under an installed snapshot is not repaired: to the others the log begins behind that, as it does after the next start. */
+    /**
+     * Damaged entries that an installed snapshot includes are never repaired. The log then reports that it starts after the snapshot, as it will
+     * after a restart.
+     */
     @Override
     public long firstIndex() {
         final FaultyRange range = coveredIndex == 0 ? null : repairs.from(0);
         return range == null || range.first() > coveredIndex ? log.firstIndex() : Math.max(log.firstIndex(), coveredIndex + 1);
     }
 
-    /** @return ranges that wait for repair. */
+    /** Returns the number of damaged ranges that still need repair. */
     int faultyCount() {
         if (coveredIndex == 0 || repairs.count() == 0) {
             return repairs.count();
@@ -106,7 +105,7 @@ final class LogTerms implements RaftLog {
         return range == null ? 0 : range.lastChain();
     }
 
-    /** The damaged range that an entry is part of, or one that follows it without a whole entry between, whose end is known by its chain. */
+    /** Returns the first damaged range at or after an entry whose last chain checksum is known, or null if an intact entry comes first. */
     private FaultyRange anchor(final long index) {
         FaultyRange range = repairs.from(index);
         while (range != null && range.lastChain() == FaultyRange.UNKNOWN) {

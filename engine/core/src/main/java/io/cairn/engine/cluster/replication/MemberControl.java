@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
- * What a person or a program asks of a member besides commands. Everything here belongs to the Sequencer's thread, but for {@link #submit}, by which
- * any other thread has something done there, and {@link #digests}. Rare, so it may allocate.
+ * Handles administrative requests to a member, such as status, membership changes and leadership transfers. Methods run on the Sequencer's thread
+ * unless they say otherwise; other threads use {@link #submit}. These requests are rare, so they may allocate.
  */
 public final class MemberControl {
     private static final int TASKS_PER_LOOK = 16;
@@ -42,7 +42,7 @@ public final class MemberControl {
     private final Queue<Runnable> submitted = new ConcurrentLinkedQueue<>();
     private final Queue<LongConsumer> marks = new ConcurrentLinkedQueue<>();
     private final EngineFailure failure;
-    /** Null where this node is no member of a cluster. */
+    /** Null on a single node. */
     private final MembershipController membershipControl;
     private final MemberHealth health;
     private final AtomicLong submittedCount = new AtomicLong();
@@ -51,12 +51,8 @@ public final class MemberControl {
     private volatile boolean hasEnded;
 
     /**
-     * @param member    this one.
-     * @param membershipControl who else belongs to its cluster; null where there is none.
-     * @param health    of a member; null on a single node.
-     * @param positions of the agents.
-     * @param digests   of the Applier.
-     * @param reports   of the agents.
+     * @param membershipControl null on a single node.
+     * @param health null on a single node.
      */
     public MemberControl(
         final MemberCore member,
@@ -83,31 +79,34 @@ public final class MemberControl {
         }
     }
 
-    /** @return a ticket as {@link RaftCore#beginRead} gives it; the pipeline's positions tell its outcome. */
+    /**
+     * Registers a linearizable read and returns its ticket, as {@link RaftCore#beginRead} does. The outcome is published in
+     * {@link PipelinePositions}.
+     */
     public long beginRead() {
         return core.beginRead();
     }
 
     /**
-     * Have something done on the Sequencer's thread, soon; where that has ended, on the caller's. Any thread.
+     * Queues a task for the Sequencer's thread. If the Sequencer has stopped, the task runs on the calling thread. May be called from any thread.
      *
      * @param task must neither block nor throw.
      */
     public void submit(final Runnable task) {
         submitted.add(task);
         submittedCount.incrementAndGet();
-        // Either this sees the end, or the end sees the task.
+        // No task is lost in a race with end(): either this thread sees hasEnded, or end() sees the task in the queue.
         if (hasEnded) {
             runLeft();
         }
     }
 
-    /** @return tasks submitted so far. */
+    /** Returns the number of tasks submitted since startup. */
     public long submittedCount() {
         return submittedCount.get();
     }
 
-    /** The Sequencer runs no more: what was asked of it is answered here. */
+    /** Marks the Sequencer as stopped and runs the remaining tasks on the calling thread. */
     public void end() {
         hasEnded = true;
         runLeft();
@@ -119,7 +118,7 @@ public final class MemberControl {
         }
     }
 
-    /** @return amount of work done. */
+    /** Runs a bounded number of queued tasks, and returns how many ran. */
     public int runSubmitted() {
         int work = 0;
         while (work < TASKS_PER_LOOK && !submitted.isEmpty()) {
@@ -132,17 +131,17 @@ public final class MemberControl {
         return work;
     }
 
-    /** This member shuts down: it gives up leadership, and does not campaign again. Any thread. */
+    /** Prepares for shutdown: this member gives up leadership and does not campaign again. May be called from any thread. */
     public void retire() {
         submit(core::retire);
     }
 
-    /** @return true once {@link #retire} has taken effect. Any thread. */
+    /** Returns true once {@link #retire} has taken effect. May be called from any thread. */
     public boolean isRetired() {
         return isRetired;
     }
 
-    /** @return what keeps this member from its cluster, or is wrong with its clock, for a person; empty where nothing is. */
+    /** Returns a message for operators about this member's current problem with its cluster, disk or clock, or an empty string if there is none. */
     public String notice() {
         if (hasEnded) {
             return failure.isFailed() ? "the engine failed: " + failure.cause() : "the engine is closed";
@@ -160,16 +159,12 @@ public final class MemberControl {
         return condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY ? condition.text() : membershipControl.notice();
     }
 
-    /** @return whether this member is ready, or why not; always ready on a single node. Any thread. */
+    /** Returns whether this member is ready, and if not, why. A single node is always ready. May be called from any thread. */
     public MemberCondition condition() {
         return health == null ? MemberCondition.READY : health.condition();
     }
 
-    /**
-     * @param repairs of the log.
-     * @param index   of a damaged entry that no member can send.
-     * @return what a person is told about it, in one line.
-     */
+    /** Returns a one-line message for operators about the damaged entry at {@code index}, which no member can supply. */
     public static String unrepairableText(final LogRepair repairs, final long index) {
         final FaultyRange range = repairs.from(index);
         final String where = range == null ? "" : " (" + range.location() + ")";
@@ -178,19 +173,18 @@ public final class MemberControl {
             + "entry is lost on all members, see 'cairn cluster recover'";
     }
 
-    /** Sequencer: has the log no room for the next entry? */
+    /** Called by the Sequencer to report whether the log is out of space for the next entry. */
     public void logFull(final boolean isFull) {
         isLogFull = isFull;
     }
 
-    /** @return what this member is to others: whoever follows and does not vote is a learner. */
+    /** Returns the role to report in the status. A follower that is not a voter under its current incarnation is reported as a learner. */
     public Role role() {
         final Membership membership = core.membership();
         final boolean isVoting = membership.isVoter(selfId) && membership.incarnation(selfId) == incarnation;
         return core.role() == Role.FOLLOWER && !isVoting ? Role.LEARNER : core.role();
     }
 
-    /** @return how this member is now. */
     public MemberStatus status() {
         return new MemberStatus(
             selfId,
@@ -211,9 +205,8 @@ public final class MemberControl {
     }
 
     /**
-     * Change the members. Answered once the change is on its way, or refused; a new member is waited for a while before that.
-     *
-     * @param change what is wanted, and whom to tell.
+     * Requests a membership change. The change's callback is invoked once the change is proposed or rejected, which may first involve a short wait
+     * for a new member to respond.
      */
     public void change(final PendingChange change) {
         if (membershipControl == null) {
@@ -224,11 +217,11 @@ public final class MemberControl {
     }
 
     /**
-     * Hand leadership to a voter.
+     * Transfers leadership to another voter.
      *
-     * @param target a member, or −1 for the one that answers and holds most of the log.
-     * @return of {@link Proposal}; {@link Proposal#NOT_A_VOTER} also where there is no other voter, {@link Proposal#NOT_HEARD} where the one that is
-     *     named does not answer: nothing would be committed until that was given up.
+     * @param target the member id, or −1 to pick the responsive voter with the longest log, preferring healthy ones.
+     * @return a {@link Proposal} constant. {@link Proposal#NOT_A_VOTER} also means that there is no other voter. An unresponsive target gets
+     *     {@link Proposal#NOT_HEARD}, because the attempt would block writes until it timed out.
      */
     public int handOver(final int target) {
         int best = target;
@@ -250,9 +243,9 @@ public final class MemberControl {
     }
 
     /**
-     * Log an entry at which every member takes its digest.
+     * Requests a mark: a log entry at which every member computes a digest of its state.
      *
-     * @param index takes the index of the entry, or −1 where this member does not lead.
+     * @param index receives the index of the entry, or −1 if this member is not the leader.
      */
     public void mark(final LongConsumer index) {
         if (core.acceptsCommands()) {
@@ -262,19 +255,19 @@ public final class MemberControl {
         }
     }
 
-    /** Sequencer: is an entry to be logged? */
+    /** Returns true if the Sequencer must append a mark entry, because {@link #mark} was called. */
     public boolean isMarkDue() {
         return !marks.isEmpty();
     }
 
-    /** Sequencer: it was, for all who asked. */
+    /** Called by the Sequencer after appending a mark entry. Completes all pending {@link #mark} requests with its index. */
     public void marked(final long index) {
         for (LongConsumer asked = marks.poll(); asked != null; asked = marks.poll()) {
             asked.accept(index);
         }
     }
 
-    /** @return where digests at marks are to be had. Any thread. */
+    /** Returns the mailbox that provides the state digests computed at mark entries. May be called from any thread. */
     public DigestMailbox digests() {
         return digests;
     }

@@ -10,8 +10,8 @@ import io.cairn.engine.raft.RaftCore;
 import io.cairn.wal.WriteAheadLog;
 
 /**
- * The protocol core of this member, with what it was started from: who the member is, its log, and the configuration that log and snapshot say.
- * Owner: the Sequencer's thread, once that runs.
+ * Creates this member's Raft core from the recovered log and snapshot, and bundles it with the member's settings, storage and configuration. Owned by
+ * the Sequencer's thread once that has started.
  */
 public final class MemberCore {
     public final MemberSettings settings;
@@ -21,7 +21,7 @@ public final class MemberCore {
     public final Configurations configurations;
     public final RaftCore core;
     public final SyncBarrier syncBarrier;
-    /** Monotonic time. */
+    /** The monotonic time at which the member started. */
     final long startNs;
     private final ClusterConfiguration ofState;
 
@@ -43,7 +43,7 @@ public final class MemberCore {
         }
         checkOwner(configurations.current().membership());
         if (storage.needsSnapshot() && configurations.current().membership().members() == 1L << settings.selfId()) {
-            // Either nobody can send a snapshot, or the missing entries added members and this one must not elect itself.
+            // Either there is no peer to send a snapshot, or the missing entries added members, in which case this one must not elect itself.
             throw new EngineException(storage.describeGap() + "; if this member has peers, start it with an empty directory instead");
         }
         logTerms = new LogTerms(log, configurations);
@@ -51,11 +51,10 @@ public final class MemberCore {
     }
 
     /**
-     * @param settings who this node is among others.
-     * @param storage  opened, and restored.
-     * @param startNs  monotonic time.
-     * @return a follower that goes on from what is on disk.
-     * @throws EngineException where the directory is another member's.
+     * Starts the Raft core as a follower, from the state on disk.
+     *
+     * @param storage must be open and recovered.
+     * @throws EngineException if the data directory belongs to another member.
      */
     public static MemberCore start(final MemberSettings settings, final NodeStorage storage, final long startNs) {
         final MemberCore member = new MemberCore(settings, storage, startNs);
@@ -63,7 +62,10 @@ public final class MemberCore {
         return member;
     }
 
-    /** A single node logs no configuration entries: its directory says what its snapshots are to record. */
+    /**
+     * Adds a single node's history id and feature level to the configuration that its snapshots record. They come from the data directory, because a
+     * single node logs no configuration entries.
+     */
     private ClusterConfiguration ofSingleNode(final ClusterConfiguration stored) {
         return stored.withSingleHistoryId(storage.singleHistoryId())
             .withFeatureLevel(Math.max(stored.featureLevel(), storage.singleFeatureLevel()));
@@ -81,21 +83,21 @@ public final class MemberCore {
             storage.committedFloor(),
             WriteAheadLog.generation(log.appendedPosition()),
             startNs);
-        // Older releases can neither verify a log nor tell the votes of an unverified one from others.
+        // Older releases can neither verify a log nor recognise a vote from an unverified one, so verification depends on the feature level.
         final boolean isSupported = configurations.current().featureLevel() >= FeatureLevel.RULES || !configurations.isKnown();
         if (settings.transport() != null && isSupported && log.repairs().isUnverified()) {
             core.distrustLog();
         }
     }
 
-    /** @return who the members are as of the restored state, for the next snapshot; null where the directory belongs to no cluster yet. */
+    /** Returns the encoded configuration as of the restored state, for the next snapshot, or null if the directory belongs to no cluster yet. */
     public byte[] stateConfiguration() {
         return settings.bootstrap() == null ? ConfigurationCodec.encode(ofState) : null;
     }
 
     /**
-     * A cluster took this directory up, and its log may name another one so far. Where its newest configuration knows this very directory, that says
-     * it: it was recovered since.
+     * Returns true if this member joined with an empty directory and must keep the cluster id stored at that time, because its log may still carry an
+     * older one. Once the newest configuration lists this incarnation, its id applies instead, because the cluster may have been recovered since.
      */
     private boolean isTakenUp(final Membership newest) {
         return settings.incarnation() != 0 && settings.initial().clusterId() != 0 &&
@@ -104,8 +106,8 @@ public final class MemberCore {
     }
 
     /**
-     * A snapshot from before the cluster was founded, one of a single node for example, names none: what it was founded with stands in a file of its
-     * own then, or it is still to be founded.
+     * Returns the configuration in the restored snapshot, or null if there is none. A member also gets null for a snapshot from before the bootstrap,
+     * such as a single node's. The first configuration is then in the bootstrap file, or the cluster is not bootstrapped yet.
      */
     private ClusterConfiguration ofSnapshot() {
         return storage.restoreReport().loaded()
@@ -114,7 +116,7 @@ public final class MemberCore {
             .orElse(null);
     }
 
-    /** A directory of one member must not be run as another, nor on its own. */
+    /** Refuses to run a member's data directory under another member id, or as a single node. */
     private void checkOwner(final Membership membership) {
         final int selfId = settings.selfId();
         if (settings.transport() == null) {

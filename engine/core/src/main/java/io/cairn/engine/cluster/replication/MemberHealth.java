@@ -19,16 +19,16 @@ import org.agrona.concurrent.NanoClock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Derives the {@link MemberCondition} from the progress of the other agents, and tells the protocol core. An agent that hangs in a system call cannot
- * report that, so the Sequencer watches for work that is pending without progress.
+ * Derives the {@link MemberCondition} from the progress of the other agents, and reports it to the Raft core. An agent that hangs in a system call
+ * cannot report that itself, so the Sequencer watches for pending work that makes no progress.
  *
- * <p>Owner: the Sequencer's thread, except for {@link #condition}.
+ * <p>Owned by the Sequencer's thread, except for {@link #condition}.
  */
 public final class MemberHealth {
     private static final int STALL_TIMEOUTS = 4;
     private static final long STALL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long STALL_MAX_NS = TimeUnit.SECONDS.toNanos(3);
-    /** An Applier counts as slowed for so long after a pause. */
+    /** How long the Applier counts as throttled after its last pause for lack of disk space. */
     private static final long SLOWED_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final RaftCore core;
@@ -85,7 +85,7 @@ public final class MemberHealth {
         updatedNs = new Position(member.startNs);
     }
 
-    /** After {@link RaftCore#onTime}. */
+    /** Re-evaluates the member's condition. Must be called after {@link RaftCore#onTime}. */
     public void onTime(final long nowNs) {
         final boolean isStalled = isLogStalled(nowNs);
         final long applied = positions.stateIndex();
@@ -109,8 +109,8 @@ public final class MemberHealth {
         } else {
             now = isBehind || !core.countsInElections() ? MemberCondition.CATCHING_UP : MemberCondition.READY;
         }
-        // A follower that is slowed for space acknowledges only what it has applied, or its log would take the room that it is waiting for.
-        // Once it has applied all that is committed it acknowledges the rest, so commits always go on.
+        // A follower that is throttled for lack of disk space acknowledges only applied entries, or its growing log would consume the space that it
+        // is waiting for. Once it has applied all committed entries it acknowledges the rest, so commits always make progress.
         final boolean isSlowed = isSlowedForSpace(nowNs) && core.leaderId() != selfId;
         final boolean isFull = positions.volumeFull.get() != 0;
         core.onVolume(isFull, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
@@ -149,7 +149,10 @@ public final class MemberHealth {
         return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled;
     }
 
-    /** Without fsyncs, a hung disk may show only in that the entries for the followers cannot be read. */
+    /**
+     * Returns true if commits are waiting for entries to be read from disk and sent to followers. Without fsyncs, this may be the only sign of a hung
+     * disk.
+     */
     private boolean isCommitWaitingForReads(final long nowNs) {
         if (counts.readWaits.getPlain() != readWaits) {
             readWaits = counts.readWaits.getPlain();
@@ -158,7 +161,10 @@ public final class MemberHealth {
         return nowNs - readWaitedNs < stallNs / 2 && core.commitIndex() < core.lastIndex();
     }
 
-    /** A permanent learner has joined. A new voter has not until the old voters alone are no longer needed for a quorum. */
+    /**
+     * Returns true until this member has joined the cluster. A permanent learner has joined once it is in the configuration; a new voter only when
+     * joint consensus has ended.
+     */
     private boolean isJoining() {
         final Membership membership = core.membership();
         final long self = 1L << selfId;
@@ -167,12 +173,15 @@ public final class MemberHealth {
         return !membership.isMember(selfId) || membership.incarnation(selfId) != incarnation || isToVote;
     }
 
-    /** Any thread. The Sequencer itself hangs if it fsyncs inline, or shares its thread with an Applier that does not return. */
+    /**
+     * Returns the latest condition, or UNRESPONSIVE if the Sequencer has stopped updating it. The Sequencer can hang if it fsyncs inline, or shares
+     * its thread with a blocked Applier. May be called from any thread.
+     */
     public MemberCondition condition() {
         return clock.nanoTime() - updatedNs.get() > stallNs ? MemberCondition.UNRESPONSIVE : condition;
     }
 
-    /** @return the condition as of the last {@link #onTime}. */
+    /** Returns the condition computed by the last {@link #onTime} call, without checking whether the Sequencer is responsive. */
     public MemberCondition lastCondition() {
         return condition;
     }
@@ -198,7 +207,10 @@ public final class MemberHealth {
         }
     }
 
-    /** Follows a moving target in rounds, as Raft does for learners. It lags from when a round takes too long until one is quick again. */
+    /**
+     * Detects that an index is falling behind a moving target, using catch-up rounds as Raft does for learners. The index is lagging from the time a
+     * round exceeds the limit until a round completes within it.
+     */
     private static final class Lag {
         private final long limitNs;
         private boolean isLagging;

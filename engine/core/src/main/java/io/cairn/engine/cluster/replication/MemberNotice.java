@@ -8,8 +8,8 @@ import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
 
 /**
- * What keeps a member from its cluster, in a sentence for a person who wonders why nothing goes on: what is so, and what to do. Owner: the
- * Sequencer's thread. A member cannot be certain that its data, or another's, is no longer needed, so no notice advises deleting any.
+ * Builds the message that tells an operator why a member is not taking part in its cluster, and what to do about it. No message advises deleting
+ * data, because a member cannot be sure that any copy is no longer needed. Owned by the Sequencer's thread.
  */
 final class MemberNotice {
     private static final String CHECK_MEMBERSHIP = "keep its data, and stop it only if 'cairn cluster members' no longer lists it";
@@ -20,13 +20,7 @@ final class MemberNotice {
     private final PeerTable peerTable;
     private final long presentNs;
 
-    /**
-     * @param selfId        this member.
-     * @param incarnation   of its directory.
-     * @param endpoint      where it listens.
-     * @param peerTable whom it has heard.
-     * @param presentNs     who was heard so recently is there.
-     */
+    /** @param presentNs how recently a peer must have sent a Hello to count as reachable. */
     MemberNotice(final int selfId, final long incarnation, final String endpoint, final PeerTable peerTable, final long presentNs) {
         this.selfId = selfId;
         this.incarnation = incarnation;
@@ -36,19 +30,15 @@ final class MemberNotice {
     }
 
     /**
-     * Of a member whose directory belongs to a cluster.
+     * Returns the notice for a member whose data directory belongs to a cluster, or an empty string if there is no problem.
      *
-     * @param configuration in force.
-     * @param leaderId      as far as it knows.
-     * @param isUnverified  whether its log may lack acknowledged entries.
-     * @param nowNs         monotonic time.
-     * @return empty where nothing keeps it.
+     * @param isUnverified true if the member's log may lack acknowledged entries.
      */
     String of(final ClusterConfiguration configuration, final int leaderId, final boolean isUnverified, final long nowNs) {
         final Membership membership = configuration.membership();
         final boolean isLed = leaderId != RaftCore.NONE;
         if (membership.incarnation(selfId) != incarnation || !membership.isMember(selfId)) {
-            // Whom a leader speaks to is a member, however old the configuration is that has come so far.
+            // A leader replicates only to members, so this one is joining even if the configuration it has received so far does not list it.
             return isLed ?
                 "member " + selfId + " is joining: it does not vote or acknowledge writes until it has caught up with member " + leaderId :
                 outside(membership);
@@ -70,11 +60,14 @@ final class MemberNotice {
             "member " + selfId + " is not in the cluster: add it with 'cairn cluster add', or stop it";
     }
 
-    /** Nobody tells a member that it was removed: at most it knows that it is about to be, or that the others are there and none of them leads it. */
+    /**
+     * Explains why no leader is known. A removed member is never notified, so removal can only be suspected: its own log may show it, or a majority
+     * is reachable but no leader contacts this member.
+     */
     private String leaderless(final ClusterConfiguration configuration, final boolean isUnverified, final long nowNs) {
         final Membership membership = configuration.membership();
         if (((membership.voters() | membership.learners()) & 1L << selfId) == 0) {
-            // The entry that removes it may be uncommitted, and the others may still need this member's vote and log.
+            // The entry that removes this member may be uncommitted, so the others may still need its vote and log.
             return "by its own log, member " + selfId + " was removed from the cluster: " + CHECK_MEMBERSHIP;
         }
         long present = 0;
@@ -98,7 +91,7 @@ final class MemberNotice {
                 ", and this one must listen where the others expect it, at " + place + " and not at " + endpoint);
     }
 
-    /** Those that say again and again that they belong to another cluster: nothing but what they say of themselves is heard of them. */
+    /** Returns the bit mask of the reachable peers whose Hello reports a different cluster id. All their other messages are dropped. */
     private long strangers(final long clusterId, final long nowNs) {
         long mask = 0;
         for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
@@ -110,10 +103,7 @@ final class MemberNotice {
         return mask;
     }
 
-    /**
-     * @param bootstrap of a blank directory.
-     * @return what it waits for.
-     */
+    /** Returns a notice that explains what a member with an empty data directory is waiting for. */
     static String of(final Bootstrap bootstrap) {
         if (bootstrap.contradicting() != 0) {
             return "members " + names(bootstrap.contradicting()) + " were started with a different member list: give all of them the same list";

@@ -7,16 +7,14 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.RaftSettings;
 
 /**
- * What makes a node a member of a cluster.
+ * The settings that make a node a member of a cluster.
  *
- * @param selfId       its id.
- * @param initial      the members it was started with; what the log or a snapshot says comes before.
- * @param endpoint     where it listens, whatever the configuration says; null where it does not.
- * @param incarnation  identity of its directory.
- * @param raftSettings timeouts and bounds of the protocol.
- * @param transport    towards the other members; null for a single node.
- * @param bootstrap    of a directory that belongs to no cluster yet; null otherwise.
- * @param remoteClients makes the way in for clients of other processes; null where there is none.
+ * @param initial the configuration given at startup; one in the log or a snapshot takes precedence.
+ * @param endpoint the address that this member actually listens on, which may differ from the configuration's; null if it does not listen.
+ * @param incarnation the random id of the data directory.
+ * @param transport the connection to the other members; null for a single node.
+ * @param bootstrap null unless the data directory belongs to no cluster yet.
+ * @param remoteClients creates the request source for clients in other processes; null if they are not served.
  */
 public record MemberSettings(
     int selfId,

@@ -24,16 +24,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Who belongs to the cluster, on the Sequencer's side: introduces this member to the others, takes what they say of themselves, finds the cluster
- * of a blank directory, and, as leader, proposes what {@link Readmission} says. No decisions of its own. Owner: the Sequencer's thread.
+ * Drives cluster membership on the Sequencer's thread. It exchanges {@link Hello} messages with the peers, and bootstraps or joins a cluster if the
+ * data directory is empty. On the leader it also proposes operators' changes and the steps of {@link Readmission}.
  */
 final class MembershipController {
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long SEARCHING_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** How long a member must have said the same before a leader acts on it. */
+    /**
+     * How long a peer must report the same incarnation before the leader acts on it. Also how recently a peer must have sent a Hello to count as
+     * reachable.
+     */
     private static final long SETTLED_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** How long a new member is looked for where it is said to be. */
+    /** How long a membership change waits for a new member to respond at its given address. */
     private static final long MEETING_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final RaftCore core;
@@ -54,7 +57,7 @@ final class MembershipController {
     private final Readmission.Heard heard = this::settledIncarnation;
     private Bootstrap bootstrap;
     private ClusterConfiguration founding;
-    /** The cluster that a blank directory listens to; others are not heard. */
+    /** The id of the cluster that a member with an empty directory is joining. Raft messages from other clusters are dropped. */
     private long heardClusterId;
     private boolean isBelongingRequested;
     private long introducing;
@@ -62,10 +65,9 @@ final class MembershipController {
     private long nowNs;
 
     /**
-     * @param member    to be introduced.
-     * @param positions take which cluster it is.
-     * @param syncer    stores what a cluster is founded with.
-     * @param founder   takes that once it is stored.
+     * @param positions receives the cluster id once it is known.
+     * @param syncer persists the first configuration of a bootstrapped cluster.
+     * @param founder is called with that configuration once it is durable.
      */
     MembershipController(
         final MemberCore member, final PipelinePositions positions, final SyncerRequests syncer, final Consumer<ClusterConfiguration> founder) {
@@ -98,7 +100,7 @@ final class MembershipController {
         return isTooOld(id) || machines.isUnfit(id) ? 0 : peerTable.settledIncarnation(id, nowNs, SETTLED_NS);
     }
 
-    /** @return amount of work done. */
+    /** Sends the Hellos that are due and advances bootstrap, readmission and pending changes. Returns the amount of work done. */
     int onTime(final long time) {
         nowNs = time;
         if (incarnation == 0) {
@@ -122,14 +124,17 @@ final class MembershipController {
     }
 
     /**
-     * The entry that names the cluster is damaged, in a directory that was taken up blank, so that nothing else here names it. Until it is repaired,
-     * answers about damaged entries are all that may be taken from others.
+     * Returns true if the cluster id is unknown because the only entry that holds it is damaged, which can happen to a member that joined with an
+     * empty directory. Until the entry is repaired, only repair responses may be accepted from peers.
      */
     boolean isClusterUnknown() {
         return bootstrap == null && incarnation != 0 && configurations.current().clusterId() == 0;
     }
 
-    /** Whoever is in the list says which cluster it belongs to. Were it another one, its entries would not continue this log, and be refused. */
+    /**
+     * Takes the cluster id from the Hello of any listed member, so that the repair can proceed. A wrong id is harmless: that cluster's entries would
+     * not continue this log and would be rejected.
+     */
     private void lookForCluster() {
         for (long rest = configurations.current().membership().members() & ~(1L << selfId); rest != 0; rest &= rest - 1) {
             final long said = peerTable.clusterId(Long.numberOfTrailingZeros(rest));
@@ -141,10 +146,11 @@ final class MembershipController {
     }
 
     /**
-     * A leader speaks to this member. The first one that does takes a blank directory up, and that is stored before anything is taken of it: after a
-     * crash half way through the log the entries that are there may name the cluster that this one was recovered from, to which nobody answers.
+     * Called on each AppendEntries. A member with an empty directory joins the cluster of the first leader that contacts it, and persists the cluster
+     * id before accepting any entry. Otherwise, after a crash halfway through the log, its entries could identify the defunct cluster that this one
+     * was recovered from.
      *
-     * @return false until it is stored: the message is offered again.
+     * @return false until the id is durable; the message must then be delivered again.
      */
     boolean isTakenUp() {
         if (bootstrap == null || configurations.belongsTo() != 0) {
@@ -183,7 +189,7 @@ final class MembershipController {
         }
     }
 
-    /** A blank directory: has it been taken up, or can a cluster be founded? */
+    /** Advances a member with an empty directory towards joining an existing cluster or bootstrapping a new one. Returns the amount of work done. */
     private int search() {
         if (configurations.index() > 0) {
             bootstrap = null;
@@ -222,10 +228,8 @@ final class MembershipController {
     }
 
     /**
-     * An empty directory cannot prove that it is new: its cluster may have grown beyond the list that it is started with. Members introduce
-     * themselves to everybody in their configuration.
-     *
-     * @return true if a member outside the list has said that it belongs to another cluster.
+     * Returns true if a peer outside the initial member list reports belonging to another cluster. Members send Hellos to everyone in their
+     * configuration, so this member has probably lost its directory in a cluster that grew beyond that list, and must not bootstrap a new one.
      */
     private boolean isClaimed(final ClusterConfiguration founded) {
         for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
@@ -249,9 +253,7 @@ final class MembershipController {
         return 1;
     }
 
-    /**
-     * A change of members, asked of the leader. A new member must have introduced itself: it is looked for where it is said to be, for a while.
-     */
+    /** Queues a membership change on the leader and starts contacting any new members, which must send a Hello within {@link #MEETING_NS}. */
     void change(final PendingChange change) {
         change.deadlineNs(nowNs + MEETING_NS);
         for (final PendingChange.Edit edit : change.edits()) {
@@ -274,7 +276,7 @@ final class MembershipController {
         return work;
     }
 
-    /** @return true when it was answered. */
+    /** Tries to validate and propose a pending change. Returns true once its callback has been invoked, or false if it must wait. */
     private boolean pursue(final PendingChange change) {
         if (!core.servesReads()) {
             change.answer(Proposal.NOT_LEADER, "this member does not lead");
@@ -301,7 +303,7 @@ final class MembershipController {
         }
         final String quorumLoss = change.isForced() ? null : edits.quorumLoss(working(change));
         if (quorumLoss != null) {
-            // A new leader has not heard everybody yet.
+            // Wait until the deadline before rejecting, because a new leader may not have heard from all members yet.
             if (nowNs - change.deadlineNs() < 0) {
                 return false;
             }
@@ -318,7 +320,10 @@ final class MembershipController {
         return true;
     }
 
-    /** @return mask of the members that a quorum can count on. New ones have just answered, and vote only once they have caught up. */
+    /**
+     * Returns the bit mask of the members that can be relied on for a quorum. Members being added are included, because they have just responded and
+     * vote only once they have caught up.
+     */
     private long working(final PendingChange change) {
         final Membership membership = core.membership();
         long working = 1L << selfId;
@@ -342,7 +347,7 @@ final class MembershipController {
         return isTooOld(edit.id()) && peerTable.isPresent(edit.id(), nowNs, SETTLED_NS) ? tooOld(edit.id()) : occupied(edit, change);
     }
 
-    /** @return true if the member's program does not understand the cluster's feature level. */
+    /** Returns true if a member runs a release that does not support the cluster's feature level. */
     boolean isTooOld(final int id) {
         return peerTable.isBelow(id, configurations.current().featureLevel());
     }
@@ -352,19 +357,25 @@ final class MembershipController {
             "): upgrade it";
     }
 
-    /** Members that do not introduce themselves share one process, and so one program. */
+    /**
+     * Returns the highest feature level that all given members support. Members without an incarnation send no Hellos; they share one process, and so
+     * one release.
+     */
     private int commonLevel(final long members) {
         return incarnation == 0 ? FeatureLevel.CURRENT : peerTable.commonLevel(members & ~(1L << selfId), nowNs, SETTLED_NS);
     }
 
-    /** @return true if the leader should log a configuration only to raise the feature level. A change of members goes first, and raises it too. */
+    /**
+     * Returns true if the leader should append a configuration entry just to raise the feature level. A pending membership change takes precedence,
+     * and raises the level too.
+     */
     boolean isUpgradeDue() {
         final ClusterConfiguration current = configurations.current();
         return current.featureLevel() < FeatureLevel.CURRENT && commonLevel(current.membership().members()) > current.featureLevel() &&
             core.acceptsCommands() && core.configurationIndex() <= core.commitIndex() && core.configurationDue() == null;
     }
 
-    /** @return why a new member cannot be where it is said to be, or null: another is there, and stays. */
+    /** Returns an error message if a new member's address belongs to another member that is not being removed, or else null. */
     private String occupied(final PendingChange.Edit edit, final PendingChange change) {
         final ClusterConfiguration configuration = configurations.current();
         for (long rest = configuration.membership().members(); rest != 0; rest &= rest - 1) {
@@ -377,7 +388,7 @@ final class MembershipController {
         return null;
     }
 
-    /** @return why a new member is not there, or null. */
+    /** Returns an error message if a new member does not respond at the given address or belongs to another cluster, or else null. */
     private String absence(final PendingChange.Edit edit) {
         final int id = edit.id();
         if (!peerTable.isPresent(id, nowNs, SETTLED_NS)) {
@@ -393,7 +404,9 @@ final class MembershipController {
             "member " + id + " belongs to another cluster: check its address and data directory; a new member needs its own directory" : null;
     }
 
-    /** Completes a configuration that is about to be logged: missing endpoints, and the feature level that old and new members share. */
+    /**
+     * Completes a configuration before it is appended: adds missing endpoints, and raises the feature level to what all old and new members support.
+     */
     ClusterConfiguration place(final ClusterConfiguration configuration) {
         final int level = commonLevel(configuration.membership().members() | configurations.current().membership().members());
         ClusterConfiguration placed = configuration.withFeatureLevel(Math.max(configuration.featureLevel(), level));
@@ -408,8 +421,8 @@ final class MembershipController {
     }
 
     /**
-     * The only member says itself where it is: its directory may be a copy that was put in place on another machine. Where there are others, they
-     * look for it where it was added, and its own name for that place may be none that they know.
+     * Returns true if this is the only member and its endpoint differs from the configuration's, as when its directory was copied to another machine.
+     * With several members the configured endpoint stays, because the peers may not be able to reach the address that this member knows itself by.
      */
     boolean isMisplaced() {
         final ClusterConfiguration configuration = configurations.current();
@@ -417,7 +430,7 @@ final class MembershipController {
             !own.endpoint.equals(configuration.endpoint(selfId));
     }
 
-    /** @return what keeps this member from its cluster, for a person; empty where nothing does. */
+    /** Returns a message for operators that explains why this member is not taking part in its cluster, or an empty string if there is no problem. */
     String notice() {
         final String unheard = transport.notice();
         if (!unheard.isEmpty()) {

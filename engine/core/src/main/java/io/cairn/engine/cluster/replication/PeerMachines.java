@@ -10,11 +10,11 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The state machines that the other members run, as their introductions describe them. A member with another machine is ignored: it is not
- * bootstrapped with, added or readmitted, and no Raft message is exchanged with it, so the side with a majority carries on. Owner: the Sequencer.
+ * Tracks which state machine each peer runs, as reported in its {@link Hello}. A peer with a different state machine is ignored: it cannot take part
+ * in a bootstrap, be added or readmitted, or exchange Raft messages. Whichever side has a majority keeps working. Owned by the Sequencer's thread.
  */
 public final class PeerMachines {
-    /** A member that was silent for longer may come back with other code. */
+    /** How long a peer's report stays valid. A peer that has been silent for longer may come back with different code. */
     private static final long PRESENT_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final int selfId;
@@ -40,7 +40,7 @@ public final class PeerMachines {
         Arrays.fill(names, "");
     }
 
-    /** Fills in what this member tells the others. */
+    /** Fills in the report on this member's state machine for its next Hello, and counts its own hashes in the divergence check. */
     void describe(final MachineReport report, final long nowNs) {
         report.name = name;
         report.version = version;
@@ -54,7 +54,7 @@ public final class PeerMachines {
         }
     }
 
-    /** @return the count of the members' hashes. */
+    /** Returns the tally of the members' effect hashes, which detects divergence. */
     public HashVote vote() {
         return vote;
     }
@@ -74,7 +74,10 @@ public final class PeerMachines {
         }
     }
 
-    /** Another process that claims the id of a member, such as one of a cluster that once had this address, says nothing about that member. */
+    /**
+     * Returns true for a Hello from another process that uses a member's id, such as one from a cluster that previously had this address. It must not
+     * overwrite the real member's report.
+     */
     private boolean isStray(final Hello hello, final long nowNs) {
         final long clusterId = configurations.current().clusterId();
         final long known = configurations.current().membership().incarnation(hello.from);
@@ -82,17 +85,17 @@ public final class PeerMachines {
             (hello.clusterId != 0 && hello.clusterId != clusterId || incarnations[hello.from] == known && nowNs - heardNs[hello.from] <= PRESENT_NS);
     }
 
-    /** @return true if the member last introduced itself with another machine. */
+    /** Returns true if a peer's latest Hello reported a different state machine. */
     boolean isForeign(final int id) {
         return (foreign & 1L << id) != 0;
     }
 
-    /** @return true if the member cannot apply this cluster's log: it has another machine, or code below the version in force. */
+    /** Returns true if a peer cannot apply this cluster's log, because it runs a different state machine or a version older than the active one. */
     boolean isUnfit(final int id) {
         return isForeign(id) || !names[id].isEmpty() && versions[id] < positions.machineVersion.get();
     }
 
-    /** @return why a member that is running now {@linkplain #isUnfit is unfit}, with the remedy; null if it is not. */
+    /** Returns a message with the cause and remedy if a reachable peer {@linkplain #isUnfit cannot apply the log}, or else null. */
     String obstacle(final int id, final long nowNs) {
         if (!isUnfit(id) || nowNs - heardNs[id] > PRESENT_NS) {
             return null;
@@ -104,7 +107,7 @@ public final class PeerMachines {
                 " is in force: start it with the newer code";
     }
 
-    /** @return the first {@link #obstacle} of any member that is heard, or a divergence; empty if there is neither. */
+    /** Returns a message for operators about the first peer with an {@link #obstacle}, or else about a divergence, or else an empty string. */
     String notice(final long nowNs) {
         for (int id = 0; id < names.length; id++) {
             final String obstacle = obstacle(id, nowNs);
@@ -116,12 +119,13 @@ public final class PeerMachines {
     }
 
     /**
-     * @param members mask of all members, learners included.
-     * @return the newest version that all of them are known to implement now.
+     * Returns the newest state machine version that all members are currently known to implement.
+     *
+     * @param members bit mask of all members, including learners.
      */
     public int commonVersion(final long members, final long nowNs) {
         int common = version;
-        // Members that do not introduce themselves share one process, and so one program.
+        // Members without an incarnation send no Hellos; they share one process, and so one version.
         for (long rest = incarnation == 0 ? 0 : members & ~(1L << selfId); rest != 0 && common > 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             common = Math.min(common, !isForeign(id) && nowNs - heardNs[id] <= PRESENT_NS ? versions[id] : 0);

@@ -3,11 +3,9 @@ package io.cairn.engine.cluster.replication;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
 
-/**
- * A change of members that was asked for. Owner: the Sequencer's thread.
- */
+/** A requested membership change that has not been proposed or rejected yet. Owned by the Sequencer's thread. */
 public final class PendingChange {
-    /** It cannot be; no value of {@link io.cairn.engine.raft.Proposal}. */
+    /** The result code for an invalid or unsafe change. It differs from all {@link io.cairn.engine.raft.Proposal} constants. */
     public static final int REFUSED = -1;
 
     private final List<Edit> edits;
@@ -16,19 +14,17 @@ public final class PendingChange {
     private long deadlineNs;
 
     /**
-     * One edit.
+     * One addition, removal or promotion within a membership change.
      *
-     * @param action   of {@link io.cairn.engine.cluster.membership.MemberChange}.
-     * @param id       of the member.
-     * @param endpoint HOST:PORT of a new member; empty otherwise.
+     * @param action one of the constants of {@link io.cairn.engine.cluster.membership.MemberChange}.
+     * @param endpoint the HOST:PORT of a new member; empty for other actions.
      */
     public record Edit(int action, int id, String endpoint) {
     }
 
     /**
-     * @param edits  of the members.
-     * @param force  also if a new member does not answer, or the change ends the quorum.
-     * @param answer takes a code of {@link io.cairn.engine.raft.Proposal} or {@link #REFUSED}, and a sentence for a person.
+     * @param force true to proceed even if a new member does not respond or the change would lose the quorum.
+     * @param answer receives a message for the operator and a result code: a {@link io.cairn.engine.raft.Proposal} constant or {@link #REFUSED}.
      */
     public PendingChange(final List<Edit> edits, final boolean force, final ObjIntConsumer<String> answer) {
         this.edits = List.copyOf(edits);

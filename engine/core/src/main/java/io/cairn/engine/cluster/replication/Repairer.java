@@ -17,14 +17,14 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The Sequencer's part in repairing damaged entries: reads what peers ask for, hands what they send to the Syncer, which alone may write and force,
- * and tells the protocol core what came of it. No decisions. Owner: the Sequencer's thread.
+ * Performs the I/O for {@link io.cairn.engine.raft.Repair} on the Sequencer's thread. It reads the records that peers request, passes received
+ * records to the Syncer, which alone may write and fsync them, and reports the result to the Raft core.
  *
- * <p>Crash argument: a record counts as present only when the Syncer has forced it ({@link LogRepair}); the core hears of it afterwards. Records are
- * copied before the message that brought them is let go. Allocates while something is being repaired, and only then.
+ * <p>Crash safety: a record counts as repaired only after the Syncer has fsynced it ({@link LogRepair}), and only then is the core notified. Records
+ * are copied before their message is released. Allocates only during a repair.
  */
 final class Repairer {
-    /** A few records at a time. */
+    /** The maximum number of records in one repair response. */
     static final int RECORDS_MAX = 16;
 
     private final RaftCore core;
@@ -47,11 +47,6 @@ final class Repairer {
     private long knownFirst = RaftLog.NO_FAULT;
     private long lastTimestampMs;
 
-    /**
-     * @param member whose log it is.
-     * @param syncer writes what is repaired.
-     * @param counts take it.
-     */
     Repairer(final MemberCore member, final SyncerRequests syncer, final PipelineCounts counts) {
         this.counts = counts;
         core = member.core;
@@ -64,7 +59,7 @@ final class Repairer {
         syncerWakeup = syncer.wakeup();
     }
 
-    /** @return whether damage was found or repaired since the last call, so that this log counts for less or for more. */
+    /** Notifies the Raft core and returns true if damage was found or repaired since the last call. */
     boolean hasChanged() {
         if (repairs.isAnySuspect()) {
             syncerWakeup.signal();
@@ -81,7 +76,7 @@ final class Repairer {
         return true;
     }
 
-    /** What a peer sent: it is copied, and the Syncer writes it. */
+    /** Copies the records of a peer's repair response and asks the Syncer to write them to the log. */
     void take(final Message message, final RecordRun records) {
         final int length = records.length();
         if (received.capacity() < length) {
@@ -95,13 +90,14 @@ final class Repairer {
     }
 
     /**
-     * What the Syncer has written, and an end that is found.
+     * Reports finished repair writes to the Raft core, and persists that the log is verified or has regained its lost end.
      *
-     * @return {@link Outcome#TRUNCATE} when the suffix must go now, {@link Outcome#DONE} when something was done, {@link Outcome#IGNORED} otherwise.
+     * @return {@link Outcome#TRUNCATE} if the caller must truncate the log now, {@link Outcome#DONE} if a write has finished, or else
+     *     {@link Outcome#IGNORED}.
      */
     int pursue() {
         if (isStoredAsUnverified && !core.isLogUnverified()) {
-            // Nothing waits for this write: after a crash before it, the log is verified once more.
+            // Nothing needs to wait for this write: if a crash loses it, the log is simply verified again.
             isStoredAsUnverified = false;
             syncerRequests.verified.submit(null);
         }
@@ -139,11 +135,10 @@ final class Repairer {
     }
 
     /**
-     * Read what a peer asks for.
+     * Reads the records from {@code index} on for a peer's repair request.
      *
-     * @param index    of the first entry.
-     * @param bytesMax that fit a message.
-     * @return the records, null when the first one cannot be read or is found to be damaged.
+     * @param bytesMax the number of bytes that fit in one message.
+     * @return the records, or null if they cannot be read or are damaged.
      */
     RecordRun read(final long index, final int bytesMax) {
         if (cursor == null) {
@@ -157,14 +152,14 @@ final class Repairer {
         return run;
     }
 
-    /** What {@link #read} gave is sent, or was not taken. */
+    /** Releases the records returned by {@link #read}, whether or not they were sent. */
     void release() {
         if (cursor != null) {
             cursor.release();
         }
     }
 
-    /** @return log time of the newest entry repaired. */
+    /** Returns the highest timestamp among the repaired entries. */
     long lastTimestampMs() {
         return lastTimestampMs;
     }

@@ -27,17 +27,17 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
 /**
- * Connects the Raft core to the log and the network: passes it incoming messages, changes the log as it decides, and sends the messages that are
- * due, entries straight from the mapped segment. No decisions. Owner: the Sequencer's thread.
+ * Connects the Raft core to the log and the network. It passes incoming messages to the core, appends and truncates as the core decides, and sends
+ * the messages that are due, with entries taken directly from the mapped segment. Owned by the Sequencer's thread.
  *
- * <p>Crash argument: an entry is acknowledged only when {@code LogEvents.onDurable} covered it; a suffix is truncated by the Syncer, durably, before
- * the core hears of it, and until then the core takes nothing. An entry whose chain does not continue this log's is of another history: the node
- * stops, since equal index and term must mean equal entries.
+ * <p>Crash safety: an entry is acknowledged only after {@code LogEvents.onDurable} has covered it. The Syncer makes a truncation durable before the
+ * core is notified, and the core accepts no messages until then. If an entry's chain checksum does not continue the local log, the node stops,
+ * because entries with equal index and term must be identical.
  */
 public final class Replicator implements Transport.Receiver {
     private static final int RECEIVE_LIMIT = 64;
     private static final int SEND_LIMIT = 16;
-    /** An invoked driver counts bytes as its work. More than so many in one cycle are not heartbeats. */
+    /** An embedded media driver reports bytes as its work count. More than this in one duty cycle indicates bulk traffic rather than heartbeats. */
     private static final int BULK_WORK = 1_024;
 
     private final RaftCore core;
@@ -54,10 +54,13 @@ public final class Replicator implements Transport.Receiver {
     private final Wakeup syncerWakeup;
     private final Configurations configurations;
     private final LogCursor[] cursors = new LogCursor[Membership.MEMBERS_MAX];
-    /** First index of the run that the peer's cursor stands on, 0 for none: a run that the network did not take is offered again. */
+    /**
+     * For each peer, the first index of the batch of entries that its cursor has read but not yet sent, or 0. The batch is retried if the network did
+     * not accept it.
+     */
     private final long[] runFirst = new long[Membership.MEMBERS_MAX];
     private final long[] runTo = new long[Membership.MEMBERS_MAX];
-    /** First index of the run that was sent last. */
+    /** For each peer, the first index of the last batch sent. Reading the same batch again means that it is a retransmission. */
     private final long[] sentFirst = new long[Membership.MEMBERS_MAX];
     private final Message out = new Message();
     private final RecordRun run = new RecordRun();
@@ -65,7 +68,7 @@ public final class Replicator implements Transport.Receiver {
     private final Repairer repairer;
     private final SyncBarrier syncBarrier;
     private final EngineStatistics statistics;
-    /** The last entry that was found to be longer than any message. */
+    /** The last entry reported as too large for a message, kept so that the error is logged only once. */
     private long unsendableIndex;
     private long tooLargeIndex;
     private boolean truncationRequested;
@@ -75,14 +78,10 @@ public final class Replicator implements Transport.Receiver {
     private long bulkCount;
 
     /**
-     * @param member      whose log it is.
-     * @param durability  whether anybody waits for a force.
-     * @param unapplied   whose entries are cut.
-     * @param positions   of the agents.
-     * @param syncer      cuts the log, and repairs it.
-     * @param reports     take what is counted, and what cannot be sent.
-     * @param logClock    goes by the entries that arrive.
-     * @param clockKeeper has to have settled before some of them are taken.
+     * @param unapplied fails the pending commands whose entries are truncated.
+     * @param syncer performs truncations and repair writes.
+     * @param logClock is advanced by the timestamps of received entries.
+     * @param clockKeeper can delay received entries until the clock offset is persisted.
      */
     public Replicator(
         final MemberCore member,
@@ -117,17 +116,15 @@ public final class Replicator implements Transport.Receiver {
         }
     }
 
-    /** @return who belongs to the cluster. */
     public MembershipController membershipControl() {
         return membershipControl;
     }
 
-    /** @return the state machines of the other members. */
     public PeerMachines machines() {
         return membershipControl.machines();
     }
 
-    /** Who the members are has changed: whom to reach, and whether what this member promised is what they count on. */
+    /** Applies a new configuration: updates the peers to connect to, and allows voting only if the configuration lists this member's incarnation. */
     private void follow(final ClusterConfiguration configuration) {
         transport.reach(configuration);
         positions.clusterId.set(configuration.clusterId());
@@ -141,7 +138,7 @@ public final class Replicator implements Transport.Receiver {
         follow(configurations.current());
     }
 
-    /** By the clock: who this member is, and who the others are. @return amount of work done. */
+    /** Runs the timed work of repair and membership. Returns the amount of work done. */
     public int onTime(final long timeNs) {
         nowNs = timeNs;
         if (core.repair().giveUpAlone() == Outcome.TRUNCATE) {
@@ -150,12 +147,14 @@ public final class Replicator implements Transport.Receiver {
         return membershipControl.onTime(nowNs);
     }
 
-    /** A configuration that is about to be logged, with every place that is known. */
+    /** Adds the known endpoints and the common feature level to a configuration that is about to be appended. */
     public ClusterConfiguration place(final ClusterConfiguration configuration) {
         return membershipControl.place(configuration);
     }
 
-    /** @return whether the configuration is outdated: the only member has moved, or the feature level can be raised. */
+    /**
+     * Returns true if the leader should append a new configuration, because the only member's address has changed or the feature level can be raised.
+     */
     public boolean isConfigurationOutdated() {
         return membershipControl.isMisplaced() || membershipControl.isUpgradeDue();
     }
@@ -165,7 +164,7 @@ public final class Replicator implements Transport.Receiver {
         membershipControl.onIntroduction(introduction);
     }
 
-    /** Take what arrived, and what the Syncer has cut. @return amount of work done. */
+    /** Processes incoming messages, and the truncations and repairs that the Syncer has finished. Returns the amount of work done. */
     public int receive() {
         int work = transport.doWork();
         bulkCount += work > BULK_WORK ? 1 : 0;
@@ -190,12 +189,12 @@ public final class Replicator implements Transport.Receiver {
         return work + received;
     }
 
-    /** @return a number that grows while entries or snapshots are transferred. */
+    /** Returns a counter that increases while entries or snapshots are being transferred. */
     public long bulkCount() {
         return bulkCount;
     }
 
-    /** @return whether this log counts for more or for less than before, since damage was found or repaired. */
+    /** Returns true if damage was found or repaired since the last call, which changes how much of the log can be acknowledged. */
     public boolean hasDamageChanged() {
         return repairer.hasChanged();
     }
@@ -229,7 +228,10 @@ public final class Replicator implements Transport.Receiver {
         }
     }
 
-    /** @return false while entries that complete what is committed have to wait: the message is offered again. */
+    /**
+     * Returns false if a message's entries must wait for the {@link ClockKeeper}, in which case the message is delivered again. Only entries that
+     * reach the leader's commit index can be delayed.
+     */
     private boolean isTimeKept(final Message message, final RecordRun records) {
         final boolean isForgotten = clockKeeper.isForgotten(nowNs);
         if (isForgotten && core.log().appendTo() < message.commitIndex) {
@@ -244,7 +246,7 @@ public final class Replicator implements Transport.Receiver {
         return false;
     }
 
-    /** @return false when the log had no room for all of them: the message is offered again. */
+    /** Appends a message's new entries to the log. Returns false if they did not all fit, in which case the message is delivered again. */
     private boolean append(final Message message, final RecordRun records) {
         final long previous = message.logIndex;
         final int last = (int)(core.log().appendTo() - previous) - 1;
@@ -282,7 +284,8 @@ public final class Replicator implements Transport.Receiver {
                 if (!stopped) {
                     termStart = entryTerm != term ? index : termStart;
                     term = entryTerm;
-                    // Of the one who leads now, and not committed when he sent it: it was written a moment ago.
+                    // An entry of the current leader's term that was uncommitted when sent was written just now, so its timestamp shows the leader's
+                    // current time.
                     logClock.onEntry(timestampMs, entryTerm == message.term && index > message.commitIndex);
                     position++;
                 }
@@ -339,9 +342,10 @@ public final class Replicator implements Transport.Receiver {
         }
     }
 
-    /** A configuration entry is in the log. */
+    /** Makes a configuration entry take effect after it has been appended at {@code index}. */
     public void adopt(final long index, final ClusterConfiguration configuration) {
-        // Lost pages must never take a member back to a configuration whose quorum it could form with fewer others.
+        // Fsync configuration entries at every durability level. A power loss must not revert a member to an older configuration with a smaller
+        // quorum.
         syncBarrier.onAppended(index);
         configurations.adopt(index, configuration);
         core.log().onConfigurationAppended();
@@ -367,23 +371,23 @@ public final class Replicator implements Transport.Receiver {
         }
     }
 
-    /** Nothing of what this member held is in the log or the state any more: whoever it is sent entries by says what log time is. */
+    /** Resets the log clock after this member has lost or discarded all its entries. The leader that next sends entries determines the log time. */
     public void forgetTime() {
         logClock.forget();
         clockKeeper.forget();
     }
 
-    /** The log continues an installed snapshot. */
+    /** Applies the current configuration after a snapshot has been installed. */
     void onInstalled() {
         follow(configurations.current());
     }
 
-    /** Moves datagrams, and touches neither the core nor the log. @return amount of work done. */
+    /** Runs the transport's network I/O without touching the Raft core or the log. Returns the amount of work done. */
     public int runNetwork() {
         return transport.doWork();
     }
 
-    /** Send what is due, as far as the network takes it. @return amount of work done. */
+    /** Sends the messages that are due, as long as the network accepts them. Returns the number sent. */
     public int send() {
         int work = 0;
         for (long rest = transport.reachable(); rest != 0; rest &= rest - 1) {
@@ -392,7 +396,8 @@ public final class Replicator implements Transport.Receiver {
                 continue;
             }
             if (membershipControl.isTooOld(peer) && core.leaderId() == selfId) {
-                // It gets no entries: in a log that began on a single node, new commands precede the entry that would stop it.
+                // A peer with an old release gets no entries. In a log that began on a single node, commands it does not support precede the
+                // configuration entry that would stop it.
                 continue;
             }
             for (int i = 0; i < SEND_LIMIT && core.fill(peer, out); i++) {
@@ -412,14 +417,14 @@ public final class Replicator implements Transport.Receiver {
         }
         if (out.type != Message.APPEND || core.sendableIndex() <= out.logIndex) {
             if (out.type == Message.APPEND && cursors[peer] != null) {
-                // A peer that takes nothing now must not keep a segment from being recycled.
+                // Release the cursor, so that a peer that is accepting no entries does not keep a log segment from being recycled.
                 release(peer);
             }
             return deliver(none, out.logIndex);
         }
         final long first = out.logIndex + 1;
         if (runFirst[peer] != first && !read(peer, first)) {
-            // The entries may wait for a disk that hangs. The peer must go on hearing its leader, and being heard.
+            // The entries may be stuck on a hung disk. Keep sending heartbeats, so that the peer and the leader stay in contact.
             return core.peer(peer).isHeartbeatDue() && deliver(none, out.logIndex);
         }
         final LogCursor cursor = cursors[peer];
@@ -458,13 +463,13 @@ public final class Replicator implements Transport.Receiver {
         }
         final LogCursor cursor = cursors[peer];
         final int bytesMax = Math.min(transport.recordsBytesMax(), core.sendableBytesMax(peer));
-        // What a peer missed long ago may have to come from the disk: not on this thread, which everybody waits for.
+        // Old entries may not be in memory. Skip them for now rather than block the Sequencer on a disk read.
         if (cursor.nextIndex() != first && !cursor.seek(first) || !isAtHand(cursor, bytesMax) || !cursor.nextRun(core.sendableIndex(), bytesMax)) {
             runFirst[peer] = 0;
             return false;
         }
         if (first == sentFirst[peer] && !cursor.verifyRun()) {
-            // It was sent before and not taken: not since it was lost on the way, but since it rotted here after it was written and is refused there.
+            // Verify the checksums before a retransmission: the peer may have rejected the entries because they were corrupted on this disk.
             runFirst[peer] = 0;
             return false;
         }
@@ -485,7 +490,10 @@ public final class Replicator implements Transport.Receiver {
         return false;
     }
 
-    /** A log that was written with longer messages may hold what these do not carry; the peer waits, and who operates it is told why. */
+    /**
+     * Returns false and logs an error if an entry is too large for a message, as can happen if the log was written with a larger limit. Replication
+     * to the peer then stalls.
+     */
     private boolean isSendable(final long index, final int length) {
         if (length <= transport.recordBytesMax()) {
             return true;
@@ -503,7 +511,7 @@ public final class Replicator implements Transport.Receiver {
         cursors[peer].release();
     }
 
-    /** Leadership ended, or the log is about to change under the cursors. */
+    /** Releases the peers' log cursors. Called when leadership ends, and before the log is truncated or reset. */
     void releaseCursors() {
         for (int peer = 0; peer < cursors.length; peer++) {
             if (cursors[peer] != null) {
@@ -512,7 +520,7 @@ public final class Replicator implements Transport.Receiver {
         }
     }
 
-    /** @return log time of the newest entry repaired, so that a new leader's entries do not go back. */
+    /** Returns the highest timestamp among the repaired entries, so that a new leader does not assign earlier ones. */
     public long repairedTimestampMs() {
         return repairer.lastTimestampMs();
     }

@@ -13,15 +13,15 @@ import io.cairn.engine.raft.Role;
 import io.cairn.wal.WriteAheadLog;
 
 /**
- * The Sequencer's part in installing a snapshot of another member: whether it is needed, that nothing is appended while the log is being reset, and
- * what the protocol core is told. Owner: the Sequencer's thread.
+ * The Sequencer's part in installing a snapshot from another member. It decides whether the snapshot is needed, blocks appends while the log is
+ * reset, and notifies the Raft core. Owned by the Sequencer's thread.
  *
- * <p>Two cases (dissertation, figure 5.3). The log holds the snapshot's last entry, index and term: only the state is exchanged, and the suffix
- * stays. Otherwise everything in the log is of another history or behind the snapshot: the log is reset to it. From the moment the Applier is told
- * to exchange the state until the log continues it, the core takes nothing, so what is committed cannot move in between.
+ * <p>There are two cases (dissertation, figure 5.3). If the log contains the snapshot's last entry with the same term, only the state is replaced and
+ * the later entries are kept. Otherwise the log has diverged or ends before the snapshot, and is reset to start after it. The core gets no messages
+ * from the request to swap the state until the log continues the snapshot, so the commit index cannot move in between.
  *
- * <p>Order: the state is exchanged before the log is reset, so that the Applier never looks for entries that are gone. A crash anywhere is the
- * matter of the intent that was written before the snapshot was published.
+ * <p>The state is swapped before the log is reset, so that the Applier never reads entries that are gone. A crash at any step is recovered through
+ * the {@code InstallIntent}, which is written before the snapshot is published.
  */
 public final class SnapshotInstallation {
     private final RaftCore core;
@@ -40,12 +40,9 @@ public final class SnapshotInstallation {
     private NodeState installed;
 
     /**
-     * @param member     whose log continues the snapshot.
-     * @param replicator rests meanwhile.
-     * @param unapplied  what the snapshot covers.
-     * @param positions  of the agents.
-     * @param syncer     resets the log.
-     * @param applier    exchanges the state.
+     * @param unapplied fails the pending commands whose entries the snapshot replaces.
+     * @param syncer resets the log.
+     * @param applier swaps the state.
      */
     public SnapshotInstallation(
         final MemberCore member,
@@ -66,24 +63,24 @@ public final class SnapshotInstallation {
         applierWakeup = applier.wakeup();
     }
 
-    /** @return true while nothing may be appended, taken or sent. */
+    /** Returns true while an installation is in progress, during which the Sequencer must not append entries or exchange Raft messages. */
     public boolean isLogBusy() {
         return logBusy;
     }
 
-    /** @return the state that is in use since the last call, or null. */
+    /** Returns the state installed since the last call, or null if there is none. */
     public NodeState takeInstalled() {
         final NodeState taken = installed;
         installed = null;
         return taken;
     }
 
-    /** @return whether the last installation discarded the log, instead of keeping the entries after the snapshot. */
+    /** Returns true if the last installation discarded the log, instead of keeping the entries after the snapshot. */
     public boolean wasLogReset() {
         return wasLogReset;
     }
 
-    /** @return amount of work done. */
+    /** Advances a pending installation by one step. Returns the amount of work done. */
     public int doWork() {
         final long state = handover.state();
         if (state == InstallHandover.OFFERED) {
@@ -98,7 +95,8 @@ public final class SnapshotInstallation {
     }
 
     private int decide(final NodeState next) {
-        // A log that does not know what it continues takes no entries until it is reset.
+        // A log that has lost the term of its last entry accepts no appends until it is reset, so it needs the snapshot even if that index is
+        // committed.
         final boolean needsReset = core.lastTerm() == RaftLog.UNKNOWN && next.index() == log.lastIndex();
         if (core.commitIndex() >= next.index() && !needsReset) {
             if (log.firstIndex() > next.index() + 1) {
@@ -109,7 +107,8 @@ public final class SnapshotInstallation {
             return 1;
         }
         if (core.role() == Role.LEADER && !core.repair().isRepairingLeader() || core.isBusy() || core.term() < next.term()) {
-            // A leader has what is committed and will know; a promise or a cut under way ends soon; the term comes with the next message.
+            // Try again later. A leader has all committed entries and will soon learn that they are committed; a hard state write or truncation ends
+            // soon; and the snapshot's term arrives with the next message.
             return 0;
         }
         logBusy = true;

@@ -8,16 +8,16 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
 /**
- * Makes a sync or configuration entry wait for an fsync under the durability levels that otherwise do not. A member reports the entry as held only
- * once it is durable, so its commit means that a majority has fsynced it and everything before it. Owner: the Sequencer's thread.
+ * Makes sync entries and configuration entries wait for an fsync, even at durability levels that normally do not. A member acknowledges such an entry
+ * only once it is durable, so its commit means that a majority has fsynced it and all earlier entries. Owned by the Sequencer's thread.
  *
- * <p>Crash argument: a restarted member does not know which entries were sync entries, so it treats its whole log as one.
+ * <p>Crash safety: a restarted member does not know which entries were sync entries, so it treats its entire log as requiring an fsync.
  */
 public final class SyncBarrier {
     private static final long NONE = Long.MAX_VALUE;
 
     private final WriteAheadLog log;
-    /** The sync entries that may not be durable yet lie between these. */
+    /** With {@code lastIndex}, the range that contains all sync entries that may not be durable yet. {@code NONE} if there are none. */
     private long firstIndex = 1;
     private long lastIndex;
 
@@ -26,19 +26,19 @@ public final class SyncBarrier {
         lastIndex = log.lastIndex();
     }
 
-    /** @return true for a sync entry: a keep-alive of {@link SessionTable#SYNC_ID}. */
+    /** Returns true if a record is a sync entry, which is encoded as a keep-alive for the session {@link SessionTable#SYNC_ID}. */
     public static boolean isSync(final int type, final int flags, final DirectBuffer payload, final int offset, final int length) {
         return type == RecordDescriptor.SESSION && flags == EntryDescriptor.FLAG_KEEP_ALIVE && length == EntryDescriptor.CLOSE_LENGTH &&
             EntryDescriptor.sessionId(payload, offset) == SessionTable.SYNC_ID;
     }
 
-    /** A sync entry was appended. It must be published before {@link #heldPosition} is called again. */
+    /** Records an appended entry that requires an fsync. The caller must publish the entry before it calls {@link #heldPosition} again. */
     public void onAppended(final long index) {
         firstIndex = Math.min(firstIndex, index);
         lastIndex = index;
     }
 
-    /** @return the log position that this member may report as held; requests an fsync if that is not the end of the log. */
+    /** Returns the log position that this member may acknowledge. If a sync entry holds it back from the end of the log, also requests an fsync. */
     public long heldPosition(final SyncerRequests syncer) {
         final long appended = log.appendedPosition();
         if (firstIndex == NONE) {
@@ -46,7 +46,7 @@ public final class SyncBarrier {
         }
         final long appendedIndex = WriteAheadLog.index(appended);
         final long durableIndex = WriteAheadLog.index(log.durablePosition());
-        // The log may have been truncated.
+        // The log may have been truncated since the sync entry was appended.
         lastIndex = Math.min(lastIndex, appendedIndex);
         if (durableIndex >= lastIndex || firstIndex > lastIndex) {
             firstIndex = NONE;

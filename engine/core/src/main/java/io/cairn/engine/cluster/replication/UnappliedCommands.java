@@ -8,8 +8,8 @@ import io.cairn.fsm.StateAdmission;
 import io.cairn.wal.WriteAheadLog;
 
 /**
- * Commands of this log that are never applied here, since their entries are cut from it or a snapshot covers them: whether they took effect, the
- * client has to find out. Owner: the Sequencer's thread.
+ * Fails the pending commands that this member will never apply, because their entries are truncated or replaced by a snapshot. Their clients get the
+ * status UNKNOWN, since the commands may still have taken effect. Owned by the Sequencer's thread.
  */
 public final class UnappliedCommands {
     private final WriteAheadLog log;
@@ -17,11 +17,6 @@ public final class UnappliedCommands {
     private final StateAdmission admission;
     private final ReplyPublisher replies;
 
-    /**
-     * @param log     before anything is cut from it.
-     * @param path    of the commands.
-     * @param replies of the Sequencer.
-     */
     public UnappliedCommands(final WriteAheadLog log, final CommandPath path, final ReplyPublisher replies) {
         this.log = log;
         this.replies = replies;
@@ -30,10 +25,8 @@ public final class UnappliedCommands {
     }
 
     /**
-     * Nobody waits for these entries any more.
-     *
-     * @param from first one.
-     * @param last one.
+     * Replies UNKNOWN to the pending commands from index {@code from} to {@code last} inclusive. Must be called before the entries are removed from
+     * the log.
      */
     void refuse(final long from, final long last) {
         for (long index = Math.max(from, last - pending.capacity() + 1); index <= last; index++) {
@@ -41,7 +34,7 @@ public final class UnappliedCommands {
             final int clientId = pending.clientId(index, term);
             final int pages = pending.reservedPages(index, term);
             if (pages != 0) {
-                // It never reaches the Applier, whose count of releases has one writer.
+                // Cancel the page reservation here. The command never reaches the Applier, and only the Applier may write the release counter.
                 admission.cancel(pages);
             }
             if (clientId >= 0) {
