@@ -7,8 +7,8 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * Increments on their way, in a directory of their own: written to be sent, received to be applied. None outlives the process, so none is forced;
- * what a crash leaves is removed at the start. Owner: the Snapshotter.
+ * Manages the temporary files of incremental snapshots that are being sent or received. The files are not needed after a restart, so they are never
+ * fsynced, and leftovers are deleted at startup. Owned by the Snapshotter's thread.
  */
 public final class IncrementFiles {
     private static final String PREFIX = "increment-";
@@ -18,7 +18,7 @@ public final class IncrementFiles {
     private final Path dir;
     private long count;
 
-    /** @param dir that holds nothing else under these names. */
+    /** Deletes leftover files from {@code dir}, which must contain no other files named {@code increment-*.tmp}. */
     public IncrementFiles(final StorageIo io, final Path dir) {
         this.io = io;
         this.dir = dir;
@@ -29,17 +29,16 @@ public final class IncrementFiles {
         }
     }
 
-    /** A blank one. */
+    /** Creates an empty temporary file. */
     StorageFile create() {
         return io.open(dir.resolve(PREFIX + ++count + SUFFIX), OpenMode.CREATE_NEW);
     }
 
-    /** One that is there. */
     StorageFile open(final Path path) {
         return io.open(path, OpenMode.READ);
     }
 
-    /** Harmless when it is gone. */
+    /** Deletes a file if it exists. */
     void delete(final Path path) {
         if (io.exists(path)) {
             io.delete(path);

@@ -11,8 +11,8 @@ import java.util.List;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * What goes before an increment: from where to where it leads, what the tables are there, and by what the result is known. Little-endian; all of it
- * is announced with its length and CRC32C.
+ * The header of an incremental snapshot: the range of entries it covers, the resulting tables, and the digest of the resulting state. The transfer's
+ * offer announces the header's length and CRC32C. The layout is little-endian:
  *
  * <pre>
  *   0 magic i32 | 4 version i32 | 8 base index i64 | 16 index i64 | 24 term i64 | 32 log time ms i64 | 40 log chain i32 | 44 next table id i32
@@ -20,15 +20,15 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   length of the configuration i32, configuration | for each table: id i32 | entries i64 | length of the name i32 | name
  * </pre>
  *
- * @param baseIndex     it holds what changed behind that entry: it can be applied to a state as of this entry, or of a later one.
- * @param index         last entry that the result includes.
- * @param timestampMs   log time of that entry.
- * @param walChain      the log's chain value at that entry.
- * @param nextTableId   id of the table that is made next.
- * @param lengthBytes   of the increment itself.
- * @param crc           CRC32C of the increment itself.
- * @param configuration members as of that entry.
- * @param tables        that the result has, in the order of ids.
+ * @param baseIndex the snapshot contains the changes after this entry, and can be applied to a state at this index or a later one.
+ * @param index the last entry that the resulting state includes.
+ * @param timestampMs the timestamp of that entry.
+ * @param walChain the chain checksum of that entry.
+ * @param nextTableId the id that the next created table gets.
+ * @param lengthBytes the length of the records that follow the header.
+ * @param crc the CRC32C of those records.
+ * @param configuration the encoded cluster configuration as of {@code index}.
+ * @param tables the tables of the resulting state, by ascending id.
  */
 public record IncrementHeader(
     long baseIndex, long index, long term, long timestampMs, int walChain, int nextTableId, long digest, long lengthBytes, int crc,
@@ -38,7 +38,7 @@ public record IncrementHeader(
     private static final int VERSION = 1;
     private static final int FIXED_LENGTH = 72;
 
-    /** A table of the result. */
+    /** A table and its row count after the incremental snapshot has been applied. */
     public record Table(int id, long entries, String name) {
     }
 
@@ -74,7 +74,7 @@ public record IncrementHeader(
         return offset + 4 + bytes.length;
     }
 
-    /** @throws SnapshotException when they make no sense. */
+    /** @throws SnapshotException if the bytes are not a valid header. */
     static IncrementHeader decode(final byte[] bytes) {
         final UnsafeBuffer buffer = new UnsafeBuffer(bytes);
         if (bytes.length < FIXED_LENGTH || buffer.getInt(0, LITTLE_ENDIAN) != MAGIC || buffer.getInt(4, LITTLE_ENDIAN) != VERSION) {

@@ -17,8 +17,8 @@ import java.util.List;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Applies an increment that was received to a state that nobody else uses, in slices. Where it fails that state is of no use any more; the one in
- * use was not touched. Owner: the Snapshotter.
+ * Applies a received incremental snapshot to a private copy of the state, in bounded steps. After a failure the copy must be discarded; the live
+ * state is unaffected. Owned by the Snapshotter's thread.
  */
 public final class IncrementReader {
     private static final int BUFFER_LENGTH = 256 << 10;
@@ -37,7 +37,7 @@ public final class IncrementReader {
     private int entriesLeft;
     private boolean isOver;
 
-    /** @param file that holds it; stays open. */
+    /** @param file contains the records; the caller closes it. */
     public IncrementReader(final IncrementHeader header, final StorageFile file, final Tables tables) {
         this.header = header;
         this.file = file;
@@ -46,11 +46,10 @@ public final class IncrementReader {
     }
 
     /**
-     * One slice.
+     * Applies up to {@code entriesMax} records.
      *
-     * @param entriesMax about as many entries at once.
-     * @return amount of work done; 0 when it is over.
-     * @throws SnapshotException when it does not fit the state, or is damaged.
+     * @return the number of records applied, or 0 when finished.
+     * @throws SnapshotException if the incremental snapshot is damaged or does not match the state.
      */
     public int doWork(final int entriesMax) {
         if (isOver) {
@@ -73,12 +72,12 @@ public final class IncrementReader {
         }
     }
 
-    /** @return true when all of it is applied and the tables have as many entries as they should. */
+    /** Returns true once all records are applied and every table's row count matches the header. */
     public boolean isOver() {
         return isOver;
     }
 
-    /** Tables by their ids: those that were dropped go, those that were made come, empty. */
+    /** Drops the tables that the header does not list, and creates the missing ones with the sender's table ids. */
     private void alignTables() {
         final List<String> gone = new ArrayList<>();
         tables.forEach((id, name, size) -> {
@@ -150,7 +149,7 @@ public final class IncrementReader {
         position += keyLength + valueLength;
     }
 
-    /** So many bytes lie behind the position. */
+    /** Reads from the file until at least {@code length} bytes are buffered after the current position. */
     private void need(final int length) {
         if (limit - position >= length) {
             return;

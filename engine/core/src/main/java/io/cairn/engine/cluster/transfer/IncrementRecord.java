@@ -1,12 +1,12 @@
 package io.cairn.engine.cluster.transfer;
 
 /**
- * The records of an increment. Each is one range of keys of one table and what is in it, of which the keys are in order and the ranges of a table
- * too. Little-endian.
+ * The record format of an incremental snapshot. A range record identifies a key range of one table, and is followed by the rows that replace that
+ * range. Ranges and rows are in key order. The layout is little-endian:
  *
  * <pre>
- *   range:  table id i32 | entries i32 | length of low u16 | length of high u16 (65,535: to the end of the table) | low | high
- *   entry:  length of key u16 | length of value i32 (-1: the value that is there stays) | key | value
+ *  range:  table id i32 | entries i32 | low key length u16 | high key length u16 (65,535: to the end of the table) | low key | high key
+ *  entry:  key length u16 | value length i32 (-1: keep the existing value) | key | value
  * </pre>
  */
 final class IncrementRecord {

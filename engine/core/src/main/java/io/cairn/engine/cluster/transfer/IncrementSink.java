@@ -5,7 +5,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.DirectBuffer;
 
-/** An increment that is being received, in a file of its own. Owner: the Snapshotter. */
+/** Writes a received incremental snapshot to a temporary file. Owned by the Snapshotter's thread. */
 final class IncrementSink implements TransferSink {
     private final IncrementFiles files;
     private final IncrementHeader header;
@@ -37,7 +37,7 @@ final class IncrementSink implements TransferSink {
         }
     }
 
-    /** To be read from its beginning; it is gone with {@link #cancel()}. */
+    /** Returns the file with the received records. {@link #cancel()} closes and deletes it. */
     StorageFile complete() {
         return file;
     }

@@ -6,7 +6,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 
-/** An increment that was written to be sent. Owner: the Snapshotter. */
+/** An incremental snapshot in a temporary file, ready to be sent. Closing it deletes the file. Owned by the Snapshotter's thread. */
 final class IncrementSource implements TransferSource {
     private final IncrementFiles files;
     private final Path path;
@@ -48,7 +48,7 @@ final class IncrementSource implements TransferSource {
         files.delete(path);
     }
 
-    /** Header, and behind it the records. */
+    /** Streams the encoded header followed by the records in the file. */
     private static final class Stream implements TransferStream {
         private final StorageFile file;
         private final byte[] text;

@@ -20,43 +20,42 @@ import java.util.List;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Writes what changed in a pinned state since an epoch, in slices, and then computes the digest of that state, by which the receiver knows that its
- * own has become the same. Owner: the Snapshotter.
+ * Writes an incremental snapshot in bounded steps: the changes in a pinned state since a base epoch. It then computes the state's digest, which lets
+ * the receiver verify its result. Owned by the Snapshotter's thread.
  */
 public final class IncrementWriter implements AutoCloseable {
-    /** What is written. */
+    /** Describes the state to write and the base that the changes are relative to. */
     public static final class Request {
-        /** Of the pin. */
+        /** The tables of the pinned state. */
         public Tables tables;
-        /** Of the state; taken over. */
+        /** The pin that keeps the frozen state readable. The writer releases it. */
         public Pin pin;
-        /** Leaves that are not newer stay out. */
+        /** Only leaf pages modified after this epoch are written. */
         public long baseEpoch;
-        /** Entry as of which that epoch was frozen. */
+        /** The last log index that the state included when the base epoch was frozen. */
         public long baseIndex;
-        /** Last entry of the state. */
+        /** The last log index that the pinned state includes. */
         public long index;
-        /** Of that entry. */
+        /** The term of the last entry that the pinned state includes. */
         public long term;
-        /** Of that entry. */
+        /** The timestamp of the last entry that the pinned state includes. */
         public long timestampMs;
-        /** Of that entry. */
+        /** The chain checksum of the last entry that the pinned state includes. */
         public int walChain;
-        /** As of that entry. */
+        /** The encoded cluster configuration as of the pinned state. */
         public byte[] configuration;
-        /** Of the state machine. */
         public String machineName;
-        /** What is longer is given up: the whole is sent then. */
+        /** The size limit in bytes. If the changes exceed it, the writer gives up and a full snapshot is sent instead. */
         public long lengthMax;
 
-        /** Blank. */
+        /** Creates an empty request for the caller to fill in. */
         public Request() {
         }
     }
 
     private static final int BUFFER_LENGTH = 256 << 10;
     private static final int SLICE_BYTES = 64 << 10;
-    /** To look at a byte costs that much less than to write and send it. */
+    /** For rate limiting, this many digested bytes count as one written byte, because hashing is cheaper than writing and sending. */
     private static final int DIGEST_SHARE = 4;
 
     private final IncrementFiles files;
@@ -80,7 +79,7 @@ public final class IncrementWriter implements AutoCloseable {
     private boolean isTooLong;
     private boolean isHandedOut;
 
-    /** @param bytesPerSecond to write; 0 for no limit. */
+    /** @param bytesPerSecond the write rate limit, or 0 for none. */
     public IncrementWriter(final IncrementFiles files, final Request request, final long bytesPerSecond) {
         this.files = files;
         this.request = request;
@@ -92,11 +91,10 @@ public final class IncrementWriter implements AutoCloseable {
     }
 
     /**
-     * One slice.
+     * Writes or digests the next slice of the state.
      *
-     * @param nowNs monotonic time.
-     * @return amount of work done; 0 while the rate says to wait, or when it is over.
-     * @throws io.cairn.wal.io.StorageException when it cannot be written: close it then.
+     * @return the amount of work done; 0 while rate-limited or when finished.
+     * @throws io.cairn.wal.io.StorageException if the file cannot be written; the caller must then close this writer.
      */
     public int doWork(final long nowNs) {
         if (isOver() || !rate.allows(nowNs)) {
@@ -201,21 +199,17 @@ public final class IncrementWriter implements AutoCloseable {
         file.close();
     }
 
-    /** @return true when there is nothing left to do. */
+    /** Returns true once the incremental snapshot is complete, or was abandoned as too large. */
     public boolean isOver() {
         return isTooLong || header != null;
     }
 
-    /** @return last entry of the state that it leads to. */
+    /** Returns the last log index that the incremental snapshot includes. */
     public long index() {
         return request.index;
     }
 
-    /**
-     * What was written, to be sent; once.
-     *
-     * @return the cargo, or null when there is too much of it.
-     */
+    /** Hands the finished incremental snapshot to the caller, or returns null if it is unfinished or too large. Call at most once. */
     public TransferSource take() {
         if (isTooLong || header == null) {
             return null;
@@ -224,7 +218,7 @@ public final class IncrementWriter implements AutoCloseable {
         return new IncrementSource(files, file.path(), header);
     }
 
-    /** Lets go of the state and, unless it was taken, of what was written. */
+    /** Releases the pin, and deletes the file unless {@link #take} has handed it over. */
     @Override
     public void close() {
         request.pin.release();

@@ -10,43 +10,45 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Receives one snapshot at a time, with what it is built on, into the store, or one increment into a file of its own: manifest first, then the
- * rest, each chunk checked. What was received survives a break of the connection and another leader that offers the same, not the process.
+ * Receives one transfer at a time: a snapshot chain into the snapshot store, or an incremental snapshot into a temporary file. The manifest comes
+ * first, and every chunk is checksummed. A transfer resumes after a lost connection, or from a new leader that offers the same snapshot, but not
+ * after a restart.
  *
  * <pre>
- *   IDLE ──OFFER──► RECEIVING ──all here, nothing is being written──► published: the next of the chain is offered
- *                                                                     the last: INSTALLING ──► IDLE
- *   any ──ABORT, damage, silence, an offer of a later term──► IDLE, and nothing is left
+ *  IDLE ──OFFER──► RECEIVING ──complete, and no local snapshot is being written──► published
+ *  published ──► IDLE to await the chain's next snapshot, or after the last one: INSTALLING ──► IDLE
+ *  RECEIVING ──ABORT, invalid data, timeout, or an offer of a later term──► IDLE; partial data is deleted
  * </pre>
  *
- * <p>Owner: the Snapshotter; time is an argument.
+ * <p>Owned by the Snapshotter's thread, which passes in the time.
  */
 public final class SnapshotReceiver implements AutoCloseable {
-    /** What the receiver must know of the node, and tells it. */
+    /** The receiver's view of the node, and its callbacks into the node. */
     public interface Host {
-        /** @return last entry that the node's state includes. */
+        /** Returns the last log index that the node's state includes. */
         long stateIndex();
 
-        /** @return the node's term. */
+        /** Returns the node's current Raft term. */
         long term();
 
-        /** @return false while a snapshot must not be published: another is being written, or its turn has not come. */
+        /** Returns false while a received snapshot must wait to be published, for example because a local snapshot is being written. */
         boolean mayPublish();
 
-        /** A snapshot of a chain is about to be published: from then on a start finds it. */
+        /** Called before each received snapshot of a chain is published. Once it is published, recovery after a restart can find it. */
         void beforePublish(SnapshotManifest manifest);
 
-        /** The last of a chain is published: install it, then say {@link SnapshotReceiver#onInstalled}. */
+        /** Called after the last snapshot of a chain is published. The host must install it, then call {@link SnapshotReceiver#onInstalled}. */
         void onReceived(SnapshotManifest manifest);
 
         /**
-         * An increment is here: make a state of it, install that, then say {@link SnapshotReceiver#onInstalled}.
+         * Called when an incremental snapshot has arrived. The host must build and install the new state, then call
+         * {@link SnapshotReceiver#onInstalled}.
          *
-         * @param file that holds its records; closed and deleted by the receiver when that was said.
+         * @param file contains the records. The receiver closes and deletes it after the installation.
          */
         void onIncrement(IncrementHeader header, StorageFile file);
 
-        /** What came cannot be used; nothing of it is left. */
+        /** Called when the received data was unusable and has been discarded. */
         void onFailed(RuntimeException cause);
     }
 
@@ -56,7 +58,7 @@ public final class SnapshotReceiver implements AutoCloseable {
 
     private static final int ACKS_PER_WINDOW = 8;
     private static final int ACK_SHARE_OF_REPEAT = 10;
-    /** A sender that was silent for this many times the silence that ends a transfer will not come back. */
+    /** How long a partial transfer is kept for resumption, as a multiple of the transfer's silence timeout. */
     private static final int KEPT_SILENCES = 6;
 
     private final TransferSettings settings;
@@ -95,37 +97,33 @@ public final class SnapshotReceiver implements AutoCloseable {
         this.host = host;
     }
 
-    /** @return true while something is being received or installed. */
+    /** Returns true while a snapshot is being received or installed. */
     public boolean isActive() {
         return state != State.IDLE;
     }
 
     /**
-     * Is something on its way? Not from a sender that has fallen silent: it may be gone, and its last word lost. What is here of it stays.
-     *
-     * @param nowNs monotonic time.
-     * @return false when a snapshot that is needed has to be asked for.
+     * Returns true if a transfer is making progress; otherwise a member that needs a snapshot must request one. A sender that has fallen silent does
+     * not count, because it may have aborted and the message been lost. Its partial data is kept.
      */
     public boolean isServed(final long nowNs) {
         return state == State.INSTALLING || state == State.RECEIVING && (received == offer.limit || nowNs - heardNs <= settings.silenceNs());
     }
 
-    /** @return bytes of snapshots received, repetitions not counted. */
+    /** Returns the total bytes of full snapshots received, excluding duplicates. */
     public long receivedBytes() {
         return receivedBytes;
     }
 
-    /** @return bytes of increments received, repetitions not counted. */
+    /** Returns the total bytes of incremental snapshots received, excluding duplicates. */
     public long incrementBytes() {
         return incrementBytes;
     }
 
     /**
-     * A message of a sender.
+     * Handles a sender's {@link TransferMessage#OFFER}, {@link TransferMessage#CHUNK} or {@link TransferMessage#ABORT}.
      *
-     * @param message {@link TransferMessage#OFFER}, {@link TransferMessage#CHUNK} or {@link TransferMessage#ABORT}.
-     * @param data    that came with it, outside the heap.
-     * @param nowNs   monotonic time.
+     * @param data the message's payload, which must be off-heap.
      */
     public void onMessage(final TransferMessage message, final DirectBuffer data, final int offset, final int length, final long nowNs) {
         switch (message.type) {
@@ -141,7 +139,7 @@ public final class SnapshotReceiver implements AutoCloseable {
                 }
             }
             default -> {
-                // Nothing else is for a receiver.
+                // The other message types are not addressed to a receiver.
             }
         }
     }
@@ -173,7 +171,7 @@ public final class SnapshotReceiver implements AutoCloseable {
         return message.from == doneFrom && message.transferId == doneTransferId && message.item <= doneItem;
     }
 
-    /** Offered again, maybe by another member: what is here of it stays. */
+    /** Returns true if an offer is for the snapshot already being received, possibly from another member. The transfer then resumes. */
     private boolean isSame(final TransferMessage message) {
         return message.index == offer.index && message.item == offer.item && message.itemCount == offer.itemCount && message.limit == offer.limit &&
             message.manifestLength == offer.manifestLength && message.manifestCrc == offer.manifestCrc && message.reason == offer.reason;
@@ -201,7 +199,7 @@ public final class SnapshotReceiver implements AutoCloseable {
         heardNs = nowNs;
         final long before = received;
         if (message.position > received || Crc32c.compute(data, offset, length) != message.dataCrc) {
-            // One word for each place where something is missing: what follows it is on its way already.
+            // Report each gap only once, because the chunks already in flight after it will all arrive out of order too.
             lossToTell |= lossPosition != received;
             lossPosition = received;
         } else if (!doneDue && message.position + length > received) {
@@ -245,7 +243,10 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
-    /** A partial transfer holds up cleaning and retention, so it is not kept for a resumption once the state has overtaken it. */
+    /**
+     * Returns how long a stalled transfer is kept. A partial transfer blocks snapshot cleaning and retention, so it is dropped sooner once the node's
+     * state has passed its index.
+     */
     private long keptNs() {
         return (offer.index <= host.stateIndex() ? 1 : KEPT_SILENCES) * settings.silenceNs();
     }
@@ -288,11 +289,7 @@ public final class SnapshotReceiver implements AutoCloseable {
         return offer.item == offer.itemCount - 1;
     }
 
-    /**
-     * One slice of work.
-     *
-     * @param nowNs monotonic time.
-     */
+    /** Publishes a completed snapshot, expires a stalled transfer, and sends acknowledgements. Returns the amount of work done. */
     public int doWork(final long nowNs) {
         if (state == State.IDLE) {
             return 0;
@@ -317,9 +314,8 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     /**
-     * The Snapshotter checks or restores what was received and looks at nothing else meanwhile: the sender is not to take that for silence.
-     *
-     * @param nowNs monotonic time.
+     * Sends keep-alive acknowledgements while the Snapshotter is busy verifying or restoring a received snapshot, so that the sender does not time
+     * out.
      */
     public void whileBusy(final long nowNs) {
         if (state != State.IDLE && !doneDue && nowNs - ackedNs > settings.repeatNs()) {
@@ -335,7 +331,8 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
         final SnapshotTransferSink snapshot = (SnapshotTransferSink)sink;
         try {
-            // Also of what the last one is built on: until the last is here it is the newest, and the log may end before it.
+            // Notify the host for every snapshot of the chain. Until the last one arrives, an earlier one is the newest on disk, and the log may end
+            // before it.
             host.beforePublish(snapshot.manifest());
             snapshot.complete();
         } catch (final RuntimeException ex) {
@@ -351,14 +348,12 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
-    /**
-     * What was received last is the node's state now, or was found not to be needed.
-     */
+    /** Reports that the received snapshot has been installed, or turned out not to be needed. */
     public void onInstalled() {
         doneDue = true;
     }
 
-    /** What was received last could not be installed. */
+    /** Reports that the received snapshot could not be installed, and aborts the transfer. */
     public void onInstallFailed(final RuntimeException cause) {
         refuse(cause);
     }

@@ -7,32 +7,33 @@ import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Sends one snapshot with what it is built on, or one increment, to one member: offers each snapshot of the chain in turn, sends it from where the
- * receiver says that it is, within the window that the receiver opens and the rate that is set, and goes back where something was lost.
+ * Sends a snapshot chain or an incremental snapshot to one member. Each snapshot is offered in turn, and then sent from the position that the
+ * receiver reports, within the receiver's window and the rate limit. After a loss the sender goes back and retransmits.
  *
  * <pre>
- *   OFFERING ──ACK──► SENDING ──silence──► OFFERING         SENDING ──DONE──► OFFERING of the next, or DONE
- *   any ──ABORT, nothing heard for long, a file cannot be read──► FAILED
+ *  OFFERING ──ACK──► SENDING ──no progress──► OFFERING
+ *  SENDING ──DONE──► OFFERING the next snapshot, or DONE after the last
+ *  any state ──ABORT, timeout, or an unreadable file──► FAILED
  * </pre>
  *
- * <p>A break of the connection costs nothing but time: the offer is made again, and its answer says what is there. Owner: the Snapshotter; time is
- * an argument.
+ * <p>After a lost connection the offer is repeated, and the transfer resumes at the acknowledged position. Owned by the Snapshotter's thread, which
+ * passes in the time.
  */
 public final class SnapshotSender implements AutoCloseable {
-    /** Where it stands. */
+    /** The phase of an outgoing transfer. */
     public enum State {
-        /** Waits for the answer to an offer. */
+        /** Waiting for the receiver to answer an offer. */
         OFFERING,
-        /** Sends. */
+        /** Sending chunks within the receiver's window. */
         SENDING,
-        /** The receiver has installed it. */
+        /** The receiver has installed the snapshot. */
         DONE,
-        /** Over. */
+        /** The transfer was aborted or timed out. */
         FAILED
     }
 
     private static final int CHUNKS_PER_CYCLE = 16;
-    /** A disk that forces may hold the receiver up for a while. */
+    /** The number of retry intervals without progress before the offer is repeated. It allows for a receiver that is blocked in an fsync. */
     private static final int STALL_REPEATS = 5;
 
     private final TransferSettings settings;
@@ -65,9 +66,8 @@ public final class SnapshotSender implements AutoCloseable {
     private String failure;
 
     /**
-     * @param source      what to send; closed with the sender.
-     * @param transferId not used before by this member.
-     * @param nowNs      monotonic time.
+     * @param source the data to send; closed together with this sender.
+     * @param transferId must not have been used before by this member.
      */
     public SnapshotSender(
         final TransferSettings settings,
@@ -89,11 +89,7 @@ public final class SnapshotSender implements AutoCloseable {
         stream = source.open(0);
     }
 
-    /**
-     * One slice of work.
-     *
-     * @param nowNs monotonic time.
-     */
+    /** Sends the pending offer or the next few chunks, and checks for timeouts. Returns the amount of work done. */
     public int doWork(final long nowNs) {
         if (isOver()) {
             return 0;
@@ -107,7 +103,7 @@ public final class SnapshotSender implements AutoCloseable {
         }
         final long patienceNs = STALL_REPEATS * settings.repeatNs();
         if (nowNs - heardNs > patienceNs || acked < sent && nowNs - progressNs > patienceNs) {
-            // What was sent last may be lost, and with it the sign that something was: the answer to an offer says where to go on.
+            // If the last chunks were lost, the receiver sees no gap to report. Repeat the offer, whose answer gives the position to resume from.
             state = State.OFFERING;
             return offer(nowNs);
         }
@@ -168,7 +164,7 @@ public final class SnapshotSender implements AutoCloseable {
         return work;
     }
 
-    /** What the network did not take is still there. */
+    /** Reads the next chunk, unless the buffer still holds it from a failed send. Aborts the transfer and returns false on a read error. */
     private boolean read() {
         if (chunkPosition == sent) {
             return true;
@@ -185,12 +181,7 @@ public final class SnapshotSender implements AutoCloseable {
         return true;
     }
 
-    /**
-     * The receiver said something.
-     *
-     * @param message of this transfer, from this peer.
-     * @param nowNs   monotonic time.
-     */
+    /** Handles an ACK, DONE or ABORT from the receiving peer. Messages of other transfers are ignored. */
     public void onMessage(final TransferMessage message, final long nowNs) {
         if (isOver() || message.transferId != transferId) {
             return;
@@ -212,7 +203,7 @@ public final class SnapshotSender implements AutoCloseable {
                 fail("member " + peer + " takes no snapshot now: reason " + message.reason);
             }
             default -> {
-                // Nothing else is for a sender.
+                // The other message types are not addressed to a sender.
             }
         }
     }
@@ -258,9 +249,9 @@ public final class SnapshotSender implements AutoCloseable {
     }
 
     /**
-     * Not to be gone on with: the other side is told, once.
+     * Aborts the transfer and sends the receiver a single ABORT, without retries.
      *
-     * @param why for the record.
+     * @param why the reason that {@link #failure()} will return.
      */
     public void abort(final String why) {
         if (!isOver()) {
@@ -271,42 +262,41 @@ public final class SnapshotSender implements AutoCloseable {
         }
     }
 
-    /** @return true when nothing more will be sent. */
+    /** Returns true once the transfer has completed or failed. */
     public boolean isOver() {
         return state == State.DONE || state == State.FAILED;
     }
 
-    /** @return where it stands. */
     public State state() {
         return state;
     }
 
-    /** @return true when it is what changed, false when it is the whole. */
+    /** Returns true for an incremental snapshot, and false for a full one. */
     public boolean isIncrement() {
         return source.isIncrement();
     }
 
-    /** @return true when the receiver found that what came cannot be used. */
+    /** Returns true if the receiver rejected the data as unusable. */
     public boolean isRefused() {
         return isRefused;
     }
 
-    /** @return true when what is sent may be damaged: it cannot be read, or the receiver cannot use it. */
+    /** Returns true if the local snapshot may be damaged, because it could not be read or the receiver rejected it. */
     public boolean isDoubtful() {
         return isUnreadable || isRefused;
     }
 
-    /** @return why it failed, or null. */
+    /** Returns the reason that the transfer failed, or null if it has not failed. */
     public String failure() {
         return failure;
     }
 
-    /** @return bytes of the snapshot that were sent, those sent again included. */
+    /** Returns the number of snapshot bytes sent, including retransmissions. */
     public long sentBytes() {
         return sentBytes;
     }
 
-    /** @return last entry that the transfer leads to. */
+    /** Returns the last log index that the transferred snapshot includes. */
     public long index() {
         return source.index();
     }

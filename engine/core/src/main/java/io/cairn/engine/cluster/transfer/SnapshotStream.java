@@ -9,9 +9,7 @@ import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/**
- * One snapshot as a stream of bytes: the manifest, and behind it its files in the order of the manifest. Owner: the Snapshotter.
- */
+/** Presents one snapshot as a byte stream: the manifest, followed by its files in manifest order. Owned by the Snapshotter's thread. */
 final class SnapshotStream implements TransferStream {
     private final StorageIo io;
     private final SnapshotLease lease;
@@ -39,7 +37,7 @@ final class SnapshotStream implements TransferStream {
         return lengthBytes;
     }
 
-    /** As for every stream, and of one file only. */
+    /** A single read never crosses a file boundary. */
     @Override
     public int read(final long position, final UnsafeBuffer target, final int offset, final int lengthMax) {
         if (position < text.length) {

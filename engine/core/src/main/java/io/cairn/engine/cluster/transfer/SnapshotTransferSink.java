@@ -6,7 +6,7 @@ import io.cairn.snapshot.SnapshotInstaller;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.DirectBuffer;
 
-/** The files of a snapshot, in the order of its manifest. Owner: the Snapshotter. */
+/** Splits a received byte stream into the files of a snapshot, in manifest order. Owned by the Snapshotter's thread. */
 final class SnapshotTransferSink implements TransferSink {
     private final SnapshotManifest manifest;
     private final SnapshotInstaller installer;
@@ -24,7 +24,7 @@ final class SnapshotTransferSink implements TransferSink {
 
     @Override
     public boolean onChunk(final long position, final DirectBuffer data, final int offset, final int length) {
-        // What was taken ends where the files of it end; a chunk that goes on from there belongs to the next one that is not empty.
+        // If the current file is complete, the chunk belongs to the next non-empty file.
         while (installer.received(current().name()) == current().lengthBytes() && file + 1 < manifest.files().size()) {
             fileStart += current().lengthBytes();
             file++;

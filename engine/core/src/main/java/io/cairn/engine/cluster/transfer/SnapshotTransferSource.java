@@ -3,12 +3,12 @@ package io.cairn.engine.cluster.transfer;
 import io.cairn.snapshot.SnapshotLease;
 import io.cairn.wal.io.StorageIo;
 
-/** A snapshot with what it is built on. Owner: the Snapshotter. */
+/** The source for sending a full snapshot together with the older snapshots of its chain. Owned by the Snapshotter's thread. */
 public final class SnapshotTransferSource implements TransferSource {
     private final StorageIo io;
     private final SnapshotLease lease;
 
-    /** @param lease keeps them; closed with this. */
+    /** @param lease keeps the chain's files from being deleted; closed together with this source. */
     public SnapshotTransferSource(final StorageIo io, final SnapshotLease lease) {
         this.io = io;
         this.lease = lease;

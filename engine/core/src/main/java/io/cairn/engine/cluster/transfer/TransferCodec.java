@@ -15,19 +15,19 @@ import java.util.function.LongSupplier;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Messages of a transfer as bytes (schema {@code transfer-messages.xml}) and back, every field and length checked before use. Owner: one thread;
- * the counts may be read by any.
+ * Encodes and decodes snapshot transfer messages (schema {@code transfer-messages.xml}), validating every field and length before use. Not
+ * thread-safe, except that any thread may read the count of dropped messages.
  */
 public final class TransferCodec {
-    /** Bytes before the data: header, block, length of the data. */
+    /** The number of bytes before a message's payload: the SBE header, the fixed block and the payload length. */
     public static final int PREFIX_LENGTH =
         MessageHeaderEncoder.ENCODED_LENGTH + TransferMessageEncoder.BLOCK_LENGTH + TransferMessageEncoder.dataHeaderLength();
-    /** Longest manifest that is taken. */
+    /** The maximum accepted length of a snapshot manifest, in bytes. */
     public static final int MANIFEST_LENGTH_MAX = 8 << 20;
-    /** Longest chain that is taken. */
+    /** The maximum accepted number of snapshots in a chain. */
     public static final int ITEMS_MAX = 1_024;
 
-    /** A later version may have a longer block, but not one without end. */
+    /** The maximum accepted length of a message without its payload. It leaves room for later schema versions to add fields. */
     private static final int SCRATCH_LENGTH = 1024;
     private static final int CHECKSUM_OFFSET = MessageHeaderEncoder.ENCODED_LENGTH + TransferMessageEncoder.checksumEncodingOffset();
     private static final long U32 = 0xFFFF_FFFFL;
@@ -42,19 +42,12 @@ public final class TransferCodec {
     private int dataLength;
     private volatile long droppedCount;
 
-    /**
-     * @param identity of the cluster: of the messages to encode, and of those that are accepted.
-     */
+    /** @param identity supplies the cluster id, which is written to outgoing messages and required of incoming ones. */
     public TransferCodec(final LongSupplier identity) {
         this.identity = identity;
     }
 
-    /**
-     * Encode everything but the data.
-     *
-     * @param dataLength bytes that follow.
-     * @param offset     of the first byte; {@link #PREFIX_LENGTH} bytes are written.
-     */
+    /** Writes the {@link #PREFIX_LENGTH} bytes that precede a message's payload. The caller appends the {@code dataLength} payload bytes. */
     public void encodePrefix(final TransferMessage message, final int dataLength, final MutableDirectBuffer buffer, final int offset) {
         encoder.wrapAndApplyHeader(buffer, offset, headerEncoder)
             .clusterId(identity.getAsLong())
@@ -79,10 +72,9 @@ public final class TransferCodec {
     }
 
     /**
-     * Decode a message. The data lie at {@link #dataOffset()}, {@link #dataLength()} bytes; whether they match {@code dataCrc} is for the reader to
-     * see.
+     * Decodes a message. Its payload is then at {@link #dataOffset()}, and the caller must check it against {@code dataCrc}.
      *
-     * @return false when it is of another cluster, another schema, damaged, or makes no sense; it is counted then, and is to be dropped.
+     * @return false if the message is from another cluster or schema, damaged or invalid. It is counted, and the caller must drop it.
      */
     public boolean decode(final DirectBuffer buffer, final int offset, final int length, final TransferMessage message) {
         if (!isReadable(buffer, offset, length)) {
@@ -150,17 +142,17 @@ public final class TransferCodec {
             message.manifestLength <= MANIFEST_LENGTH_MAX && message.limit >= message.manifestLength;
     }
 
-    /** @return where the data of the message decoded last begin. */
+    /** Returns the buffer offset of the last decoded message's payload. */
     public int dataOffset() {
         return dataOffset;
     }
 
-    /** @return how many bytes they are. */
+    /** Returns the length in bytes of the last decoded message's payload. */
     public int dataLength() {
         return dataLength;
     }
 
-    /** @return messages dropped because they are of another cluster or schema, damaged, or make no sense. */
+    /** Returns the number of messages dropped because they were from another cluster or schema, damaged or invalid. */
     public long droppedCount() {
         return droppedCount;
     }

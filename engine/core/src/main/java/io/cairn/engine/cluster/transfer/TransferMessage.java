@@ -1,92 +1,89 @@
 package io.cairn.engine.cluster.transfer;
 
 /**
- * One message of a transfer; plain fields, filled in by the sender or by {@link TransferCodec#decode}. What a type does not use is zero.
+ * A snapshot transfer message as plain fields, filled in by its sender or by {@link TransferCodec#decode}. Fields that a type does not use are zero.
  *
  * <pre>
- *   receiver                                        sender
- *      │ ◄── ASK ───────────────────────────────────────│   on what could an increment be built? again until it is answered
- *      │ ─── BASE(index) ──────────────────────────────►│   0: on nothing; BUSY: that will be known soon
- *      │ ◄── OFFER(transfer, item 0 of n, lengths) ─────│   again until it is answered
- *      │ ─── ACK(position, limit) ─────────────────────►│   position: what is here of it already
- *      │ ◄── CHUNK(position, bytes, CRC) … up to limit ─│   manifest, then the files of the snapshot
- *      │ ─── ACK(position, limit) ─────────────────────►│   as it goes on; with LOST: again from position
- *      │ ─── DONE(item) ───────────────────────────────►│   published; the next of the chain is offered
- *      │ ◄─► ABORT(reason) ─────────────────────────────│   either side
- *      │ ─── REQUEST(index) ───────────────────────────►│   one that needs a snapshot and is offered none asks
+ *  receiver                                        sender
+ *     │ ─── REQUEST(index) ───────────────────────────►│   from a member that needs a snapshot and has no offer
+ *     │ ◄── ASK ───────────────────────────────────────│   asks for the base of an incremental snapshot; repeated until answered
+ *     │ ─── BASE(index) ──────────────────────────────►│   0: no base; BUSY: not known yet
+ *     │ ◄── OFFER(transfer, item 0 of n, lengths) ─────│   repeated until answered
+ *     │ ─── ACK(position, limit) ─────────────────────►│   position: the bytes already received
+ *     │ ◄── CHUNK(position, bytes, CRC) … up to limit ─│   the manifest, then the files of the snapshot
+ *     │ ─── ACK(position, limit) ─────────────────────►│   periodically; with LOST: resend from position
+ *     │ ─── DONE(item) ───────────────────────────────►│   published; the next snapshot of the chain is offered
+ *     │ ◄─► ABORT(reason) ─────────────────────────────│   from either side
  * </pre>
  */
 public final class TransferMessage {
-    /** A snapshot is offered. */
+    /** The sender offers a snapshot, and announces its length and the checksum of its manifest. */
     public static final int OFFER = 1;
-    /** Bytes of it. */
+    /** Carries the snapshot's bytes from {@link #position} on. */
     public static final int CHUNK = 2;
-    /** What was received, and how much more may be sent. */
+    /** The receiver reports how many bytes it has, and up to which position the sender may continue. */
     public static final int ACK = 3;
-    /** It is published here; the last of a transfer is installed. */
+    /** The receiver has published the snapshot and, if it was the last of the transfer, installed it. */
     public static final int DONE = 4;
-    /** The transfer is over. */
+    /** Either side ends the transfer early, for the given {@link #reason}. */
     public static final int ABORT = 5;
-    /** Whoever has a snapshot of at least that index is asked to send it. */
+    /** Asks a member to send a snapshot that includes at least the entries up to {@link #index}. */
     public static final int REQUEST = 6;
-    /** On what state could an increment be built? */
+    /** The sender asks which of the receiver's snapshots an incremental snapshot can be based on. */
     public static final int ASK = 7;
-    /** On the one as of that entry. */
+    /** Answers an {@link #ASK} with the index of the receiver's base snapshot, or 0 if it has none. */
     public static final int BASE = 8;
-    /** Highest type. */
     static final int TYPE_MAX = BASE;
 
-    /** Reason of an {@link #ACK}: something is missing before what came. */
+    /** Reason in an {@link #ACK}: a chunk was lost or damaged, so the sender must resend from the acknowledged position. */
     public static final int LOST = 1;
-    /** Reason of an {@link #ABORT}: another snapshot is being received. Of a {@link #BASE}: ask again. */
+    /**
+     * Reason in an {@link #ABORT}: another snapshot is being received. In a {@link #BASE}: the base is not known yet, so the sender should ask again.
+     */
     public static final int BUSY = 2;
-    /** Reason of an {@link #ABORT}: the sender's term is over. */
+    /** Reason in an {@link #ABORT}: the sender's Raft term is stale. */
     public static final int OLD_TERM = 3;
-    /** Reason of an {@link #ABORT}: what came is not what was announced, or cannot be stored. */
+    /** Reason in an {@link #ABORT}: the received data does not match the offer, or cannot be stored. */
     public static final int REFUSED = 4;
-    /** Reason of an {@link #ABORT}: the sender cannot or need not go on. */
+    /** Reason in an {@link #ABORT}: the sender cannot continue, or the transfer is no longer needed. */
     public static final int GIVEN_UP = 5;
-    /** Reason of an {@link #ABORT}: no such transfer is known. */
+    /** Reason in an {@link #ABORT}: the transfer id is unknown. */
     public static final int UNKNOWN = 6;
-    /** Reason of an {@link #OFFER}: what is offered is what changed since a state that the receiver has. */
+    /** Reason in an {@link #OFFER}: the offered snapshot is incremental, based on a state that the receiver has. */
     public static final int INCREMENT = 7;
-    /** Highest reason. */
     static final int REASON_MAX = INCREMENT;
 
-    /** One of the types. */
     public int type;
-    /** Member that sends it. */
     public int from;
-    /** Member it is for. */
     public int to;
-    /** Term of the sender. */
+    /** The Raft term of the member that sends this message. */
     public long term;
-    /** Which transfer, of the one who sends the snapshot. */
+    /** Identifies the transfer among those started by the same sending member. */
     public long transferId;
-    /** Last entry that the whole transfer leads to; of a {@link #BASE}, last entry of the state that is there. */
+    /** The last log index that the complete transfer includes. In a {@link #BASE}, the last index of the receiver's base snapshot. */
     public long index;
-    /** Position in the stream of the snapshot under way. */
+    /** The byte position in the stream of the current snapshot. */
     public long position;
-    /** Length of that stream, or the highest position that may be sent. */
+    /** In an {@link #OFFER}, the length of the stream in bytes. In an {@link #ACK}, the end of the receiver's window. */
     public long limit;
-    /** Bytes of the manifest. */
+    /** The length in bytes of the manifest at the start of the stream. */
     public int manifestLength;
-    /** CRC32C of the manifest. */
+    /** The CRC32C of the snapshot's manifest. */
     public int manifestCrc;
-    /** CRC32C of the data. */
+    /** The CRC32C of a chunk's payload. */
     public int dataCrc;
-    /** Which snapshot of the chain, from 0. */
+    /** The position of the current snapshot within its chain, starting at 0. */
     public int item;
-    /** Snapshots of the chain. */
+    /** The number of snapshots in the chain. */
     public int itemCount;
-    /** Why. */
+    /** One of the reason constants, such as {@link #LOST}, or 0 for none. */
     public int reason;
 
-    /** Blank. */
+    /** Creates a message with all fields zero. */
     public TransferMessage() {
     }
 
-    /** Every field to zero. */
+    /** Resets all fields to zero. */
     public TransferMessage blank() {
         type = 0;
         from = 0;
@@ -105,7 +102,6 @@ public final class TransferMessage {
         return this;
     }
 
-    /** Every field from another message. */
     void copy(final TransferMessage other) {
         type = other.type;
         from = other.from;

@@ -2,15 +2,14 @@ package io.cairn.engine.cluster.transfer;
 
 import org.agrona.DirectBuffer;
 
-/** Where messages of a transfer go. */
+/** Sends snapshot transfer messages to other members. */
 @FunctionalInterface
 public interface TransferOutlet {
     /**
-     * Send one message, or not.
+     * Tries to send a message to the member {@code message.to}.
      *
-     * @param message addressed by its {@code to}.
-     * @param length  of the data, 0 for none.
-     * @return false when it was not taken (no connection, no room): try again later.
+     * @param length the payload length in bytes, or 0 for none.
+     * @return false if there is no connection or no buffer space; the caller should retry later.
      */
     boolean send(TransferMessage message, DirectBuffer data, int offset, int length);
 }

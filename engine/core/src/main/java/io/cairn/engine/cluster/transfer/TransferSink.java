@@ -2,17 +2,17 @@ package io.cairn.engine.cluster.transfer;
 
 import org.agrona.DirectBuffer;
 
-/** Where the bytes of one element of a transfer go that is being received. Owner: the Snapshotter. */
+/** Stores the bytes of one snapshot as they are received. Owned by the Snapshotter's thread. */
 interface TransferSink {
     /**
-     * Takes a chunk.
+     * Stores a received chunk.
      *
-     * @param position behind the manifest.
-     * @return false when it leaves a gap.
-     * @throws io.cairn.snapshot.SnapshotException when it does not fit, or cannot be stored.
+     * @param position the chunk's offset in bytes from the end of the manifest.
+     * @return false if the chunk was not stored because earlier bytes are missing.
+     * @throws io.cairn.snapshot.SnapshotException if the chunk does not match the manifest or cannot be stored.
      */
     boolean onChunk(long position, DirectBuffer data, int offset, int length);
 
-    /** Nothing of it is to be left; harmless when it was handed on. */
+    /** Deletes the received data. A snapshot that has already been published is not affected. */
     void cancel();
 }

@@ -1,28 +1,23 @@
 package io.cairn.engine.cluster.transfer;
 
-/** What one transfer brings, kept for as long as it takes. Owner: the Snapshotter. */
+/** The snapshots that one transfer sends. Their files are retained until this source is closed. Owned by the Snapshotter's thread. */
 public interface TransferSource extends AutoCloseable {
-    /** @return last entry that it leads to. */
+    /** Returns the last log index that the complete transfer includes. */
     long index();
 
-    /** @return elements that are offered one after the other. */
+    /** Returns the number of snapshots, which are offered one after another. */
     int itemCount();
 
-    /** @return true when it is what changed, false when it is the whole. */
+    /** Returns true for an incremental snapshot, and false for a full one. */
     boolean isIncrement();
 
-    /** @return for messages. */
+    /** Returns a description of the snapshot for log and error messages. */
     String name();
 
-    /**
-     * One of the elements.
-     *
-     * @param item from 0.
-     * @return to be closed.
-     */
+    /** Opens the snapshot at position {@code item}, counted from 0. The caller must close the stream. */
     TransferStream open(int item);
 
-    /** It is not needed any more; harmless when that was said before. */
+    /** Releases the snapshot files. Idempotent. */
     @Override
     void close();
 }

@@ -2,19 +2,19 @@ package io.cairn.engine.cluster.transfer;
 
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** One element of a transfer as a stream of bytes: what it is, and behind that what it holds. Owner: the Snapshotter. */
+/** One snapshot of a transfer as a byte stream: its manifest, followed by its data. Owned by the Snapshotter's thread. */
 interface TransferStream extends AutoCloseable {
-    /** What comes first, and is announced with length and checksum. */
+    /** Returns the manifest, which starts the stream. The offer announces its length and checksum. */
     byte[] manifestText();
 
-    /** Bytes of all of it, the manifest included. */
+    /** Returns the total length of the stream, including the manifest. */
     long lengthBytes();
 
     /**
-     * Reads what lies at a position.
+     * Reads up to {@code lengthMax} bytes at a stream position.
      *
-     * @return bytes read, at least one.
-     * @throws io.cairn.wal.io.StorageException when it cannot be read.
+     * @return the number of bytes read, at least 1.
+     * @throws io.cairn.wal.io.StorageException if a file cannot be read.
      */
     int read(long position, UnsafeBuffer target, int offset, int lengthMax);
 
