@@ -7,9 +7,10 @@ import io.cairn.fsm.trace.WriteListener;
 import org.agrona.DirectBuffer;
 
 /**
- * Hashes what entries do between two marks: their table writes and their replies. Each effect is hashed with the index of its entry, and the results
- * are summed, so the order of the writes within an entry does not count. Tables count by name, because their ids may differ between members. Writes
- * outside an entry, such as those of {@code StateMachine.open}, and the session table do not count. Allocates nothing. Owner: the Applier.
+ * Hashes the effects of the entries between two marks (the log entries at which members compare hashes). Effects are table writes and replies. Each
+ * effect is hashed with its entry's index and the hashes are summed, so the order of writes within an entry does not matter. Tables are identified by
+ * name, because their ids may differ between members. Writes to the session table, and writes outside an entry such as those of
+ * {@code StateMachine.open}, are excluded. Does not allocate. Owned by the Applier's thread.
  */
 public final class EffectHash implements WriteListener {
     private static final long PUT = 1L << 32;
@@ -19,15 +20,15 @@ public final class EffectHash implements WriteListener {
     private final ContentHash hash = new ContentHash();
     private final RangeHash range = new RangeHash();
     private final OwnHashes results;
-    /** The entry that is being applied; 0 between two. */
+    /** The index of the entry being applied, or 0 between entries. */
     private long index;
 
-    /** @param results take a hash at each mark. */
+    /** @param results receives the hash of each range when its mark is applied. */
     public EffectHash(final OwnHashes results) {
         this.results = results;
     }
 
-    /** Drops what was hashed since the last mark, and goes on after the given entry. */
+    /** Discards the partial hash and starts a new range after the entry {@code afterIndex}. */
     public void restart(final long afterIndex) {
         range.afterIndex = afterIndex;
         range.firstIndex = 0;
@@ -35,12 +36,12 @@ public final class EffectHash implements WriteListener {
         index = 0;
     }
 
-    /** Writes from now until {@link #endEntry} belong to this entry. */
+    /** Attributes all writes until {@link #endEntry} to the entry at {@code entryIndex}. */
     public void beginEntry(final long entryIndex) {
         index = entryIndex;
     }
 
-    /** @param reply of the entry if it is a command, else null. */
+    /** Ends the current entry and adds its reply to the hash. {@code reply} is null if the entry is not a command. */
     public void endEntry(final Reply reply) {
         if (reply != null) {
             begin(REPLY | Integer.toUnsignedLong(reply.status()));
@@ -50,7 +51,7 @@ public final class EffectHash implements WriteListener {
         index = 0;
     }
 
-    /** Ends the range with a mark that was just applied, and publishes its hash. */
+    /** Ends the current range at a mark entry that was just applied, and publishes the range's hash. */
     public void mark(final long markIndex, final long markTerm) {
         range.markIndex = markIndex;
         range.markTerm = markTerm;

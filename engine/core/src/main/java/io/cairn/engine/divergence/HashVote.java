@@ -5,16 +5,18 @@ import io.cairn.engine.raft.Membership;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts the hashes that members report, finds those of a majority of the voters, and describes disagreements. Every member counts, so that a new
- * leader can go on at once. No clock and no I/O. Owner: the Sequencer.
+ * Tallies the effect hashes that members report, finds the hash that a majority of voters agrees on, and describes disagreements. Every member keeps
+ * a tally, so that a new leader can continue immediately. Uses no clock or I/O. Owned by the Sequencer's thread.
  *
- * <p>A member that has differed from a majority has no vote while it is about to stop. Otherwise a machine that picks one of two results at random
- * could stop two of three members: (1) A differs from B and C at one mark; (2) B differs from A and C at the next.
+ * <p>A member that has differed from a majority is about to stop, and is excluded from later tallies. Otherwise a state machine that picks one of two
+ * results at random could stop two of three members: (1) A differs from B and C at one mark; (2) B differs from A and C at the next.
  */
 public final class HashVote {
-    /** How long the other voters get to settle a disagreement before it is reported as one without a majority. */
+    /** How long to wait for the other voters' hashes before a disagreement is reported as having no majority. */
     private static final long SETTLE_NS = TimeUnit.SECONDS.toNanos(2);
-    /** A member that agrees so long after it has differed was restarted with another state. */
+    /**
+     * How long a diverged member stays excluded. If it agrees with the majority after this time, it must have been restarted with a different state.
+     */
     private static final long EXCLUSION_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final RangeHashes[] reports = new RangeHashes[Membership.MEMBERS_MAX];
@@ -30,12 +32,7 @@ public final class HashVote {
     private String dispute = "";
     private String unreported;
 
-    /**
-     * A member of this cluster, or this member itself, reports its newest hashes; most of them are known already.
-     *
-     * @param membership in force.
-     * @param nowNs      monotonic time.
-     */
+    /** Records the recent hashes that a peer or this member reports. Hashes that are already known are skipped. */
     public void onReport(final int id, final long incarnation, final RangeHashes hashes, final Membership membership, final long nowNs) {
         if (!membership.isMember(id) || membership.incarnation(id) != incarnation) {
             return;
@@ -52,7 +49,7 @@ public final class HashVote {
         }
     }
 
-    /** The member has a new directory, so what was said of its old state no longer holds. */
+    /** Discards a member's reports and any open dispute, because the member has a new data directory. */
     private void replace(final int id, final long incarnation) {
         if (reports[id] != null) {
             dispute = "";
@@ -84,7 +81,10 @@ public final class HashVote {
         return reports[id] == null || incarnations[id] != membership.incarnation(id) ? null : reports[id].find(mark);
     }
 
-    /** @return the new majority, if the hash has just completed one; it claims only the entries that all its voters have seen. */
+    /**
+     * Records and returns the majority's hash if {@code hash} completes a majority, or else returns null. The result covers only the entries that all
+     * agreeing voters have hashed.
+     */
     private RangeHash findMajority(final RangeHash hash, final Membership membership) {
         int votes = 0;
         long afterIndex = 0;
@@ -132,10 +132,7 @@ public final class HashVote {
         }
     }
 
-    /**
-     * @param nowNs monotonic time.
-     * @return a disagreement that was found since the last call, in one line; null if there is none.
-     */
+    /** Returns a one-line description of a divergence found since the last call, or null if there is none. */
     public String pollFinding(final long nowNs) {
         if (unreported == null && disputed.markIndex != 0 && nowNs - disputedNs >= SETTLE_NS) {
             dispute = "members " + disputant + " and " + opponent + " have diverged: their state machines gave different results for " +
@@ -149,10 +146,7 @@ public final class HashVote {
         return finding;
     }
 
-    /**
-     * @param members mask of the present members.
-     * @return a disagreement among them that still holds; empty if there is none.
-     */
+    /** Returns a description of an unresolved divergence among the members in the given bit mask, or an empty string if there is none. */
     public String notice(final long members) {
         if ((differing & members) != 0) {
             return differences[Long.numberOfTrailingZeros(differing & members)];
@@ -163,7 +157,7 @@ public final class HashVote {
         return dispute;
     }
 
-    /** @return whether every member has reported its hash for the mark of this one. */
+    /** Returns true if every member has reported a hash for the same mark entry as {@code mark}. */
     public boolean isReportedByAll(final RangeHash mark, final Membership membership) {
         for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
             if (report(Long.numberOfTrailingZeros(rest), mark, membership) == null) {
@@ -173,7 +167,7 @@ public final class HashVote {
         return true;
     }
 
-    /** @return the majority's hash for the first mark after the given entry that has one; null if none has. */
+    /** Returns the earliest majority hash whose mark entry comes after {@code markIndex}, or null if there is none. */
     public RangeHash majorityAfter(final long markIndex) {
         RangeHash first = null;
         for (int position = 0; position < majorities.size(); position++) {

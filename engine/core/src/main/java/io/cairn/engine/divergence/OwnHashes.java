@@ -1,8 +1,8 @@
 package io.cairn.engine.divergence;
 
 /**
- * The hashes that this member has computed. The Applier writes and the Sequencer reads; each takes the lock a few times a second, to copy some
- * numbers.
+ * The effect hashes that this member has computed. The Applier writes them and the Sequencer reads them. Each holds the lock only a few times per
+ * second, to copy a few numbers.
  */
 public final class OwnHashes {
     private final RangeHashes hashes = new RangeHashes(RangeHashes.HISTORY);
@@ -18,25 +18,25 @@ public final class OwnHashes {
         unmarkedIndex = index;
     }
 
-    /** @return the first entry after the last applied mark that had an effect; 0 if none had, so that no mark is needed. */
+    /** Returns the first entry after the last applied mark that had an effect, or 0 if none had, in which case no new mark is needed. */
     public long unmarkedIndex() {
         return unmarkedIndex;
     }
 
-    /** @return the newest mark for which a majority's hash was applied. */
+    /** Returns the index of the newest mark entry whose majority hash this member has applied from the log. */
     public long settledMarkIndex() {
         return settledMarkIndex;
     }
 
-    /** Copies the newest hashes, as many as the target holds. */
+    /** Copies the newest hashes into {@code target}, up to its capacity. */
     public synchronized void copyTo(final RangeHashes target) {
         target.set(hashes);
     }
 
     /**
-     * Applier: the log says what a majority computed.
+     * Compares this member's hash with a majority's hash from the log. Called by the Applier.
      *
-     * @return the entries in which this member differs, for a message; null if it does not, or has not hashed them.
+     * @return a description of the range of entries that differs, or null if the hashes agree or cannot be compared.
      */
     public synchronized String compare(final RangeHash majority) {
         settledMarkIndex = Math.max(settledMarkIndex, majority.markIndex);

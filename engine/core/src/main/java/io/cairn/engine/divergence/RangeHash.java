@@ -6,35 +6,35 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The hash of the effects of the entries up to a mark, as one member or a majority computed it. In introductions and log entries, little-endian:
+ * The hash of the effects of a range of entries that ends at a mark entry, as computed by one member or agreed by a majority. Hello messages and log
+ * entries encode it in little-endian order:
  *
  * <pre>
  *   markIndex i64 | markTerm i64 | afterIndex i64 | firstIndex i64 | value i64
  * </pre>
  *
- * A member that starts from a snapshot between two marks has seen only the later entries. Two hashes are therefore compared only if neither has an
- * effect among entries that the other has not seen. Mutable, so that it can be reused; owner: one thread.
+ * <p>A member that starts from a snapshot between two marks has hashed only the later entries. Two hashes are therefore comparable only if neither
+ * includes an effect of an entry that the other has not covered. Mutable for reuse, and not thread-safe.
  */
 public final class RangeHash {
     /** Encoded length in bytes. */
     public static final int LENGTH = 5 * Long.BYTES;
 
-    /** The entry that ends the range; 0 for no hash. */
+    /** The index of the mark entry that ends the range, or 0 if this object holds no hash. */
     long markIndex;
-    /** With the index it identifies the log up to the mark. */
+    /** The term of the mark entry. Together with its index, it identifies the log up to the mark. */
     long markTerm;
-    /** Entries after this one were hashed: the previous mark, or a later snapshot. */
+    /** The range starts after this index, which is that of the previous mark or of a later snapshot. */
     long afterIndex;
-    /** The first of them that had an effect; the mark if none had. */
+    /** The first entry in the range that had an effect, or the mark's index if none had. */
     long firstIndex;
     long value;
 
-    /** @return the entry that ends the range; 0 for no hash. */
+    /** Returns the index of the mark entry that ends the range, or 0 if this object holds no hash. */
     public long markIndex() {
         return markIndex;
     }
 
-    /** Makes this a copy of another. */
     public void set(final RangeHash other) {
         markIndex = other.markIndex;
         markTerm = other.markTerm;
@@ -51,17 +51,16 @@ public final class RangeHash {
         return hasMarkOf(other) && firstIndex == other.firstIndex && value == other.value;
     }
 
-    /** @return true if the same entries had different effects; false if they had the same, or if that cannot be told. */
+    /** Returns true if the two hashes show that the same entries had different effects. Returns false if they agree or are not comparable. */
     public boolean contradicts(final RangeHash other) {
         return hasMarkOf(other) && value != other.value && Math.max(afterIndex, other.afterIndex) < Math.min(firstIndex, other.firstIndex);
     }
 
-    /** @return the entries in which this and a hash that {@linkplain #contradicts contradicts} it can differ, for a message. */
+    /** Describes, for an error message, the range of entries in which this hash and a {@linkplain #contradicts contradicting} one may differ. */
     public String rangeWith(final RangeHash other) {
         return "entries " + Math.min(firstIndex, other.firstIndex) + " to " + markIndex;
     }
 
-    /** Writes {@link #LENGTH} bytes. */
     public void encode(final MutableDirectBuffer buffer, final int offset) {
         buffer.putLong(offset, markIndex, LITTLE_ENDIAN);
         buffer.putLong(offset + 8, markTerm, LITTLE_ENDIAN);
@@ -70,7 +69,6 @@ public final class RangeHash {
         buffer.putLong(offset + 32, value, LITTLE_ENDIAN);
     }
 
-    /** Reads {@link #LENGTH} bytes. */
     public void decode(final DirectBuffer buffer, final int offset) {
         markIndex = buffer.getLong(offset, LITTLE_ENDIAN);
         markTerm = buffer.getLong(offset + 8, LITTLE_ENDIAN);

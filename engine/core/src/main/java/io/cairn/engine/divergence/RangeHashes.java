@@ -2,32 +2,30 @@ package io.cairn.engine.divergence;
 
 import java.util.Arrays;
 
-/** The newest few {@link RangeHash}es of one source, in the order in which they were added. Allocates nothing. Not thread-safe. */
+/** A fixed-size ring of the most recent {@link RangeHash}es from one source, in insertion order. Does not allocate. Not thread-safe. */
 public final class RangeHashes {
-    /** About a minute of marks. */
+    /** The number of hashes kept per member, which covers about a minute at one mark entry per second. */
     public static final int HISTORY = 64;
 
     private final RangeHash[] ring;
     private int next;
     private int size;
 
-    /** @param capacity how many are kept. */
     public RangeHashes(final int capacity) {
         ring = new RangeHash[capacity];
         Arrays.setAll(ring, slot -> new RangeHash());
     }
 
-    /** @return how many there are. */
     public int size() {
         return size;
     }
 
-    /** @param position 0 for the oldest. */
+    /** Returns the hash at a position, where 0 is the oldest. */
     public RangeHash get(final int position) {
         return ring[Math.floorMod(next - size + position, ring.length)];
     }
 
-    /** @return the slot of a new hash, to be filled in; it replaces the oldest if all are taken. */
+    /** Returns the slot for a new hash, which the caller fills in. If the ring is full, it replaces the oldest hash. */
     public RangeHash add() {
         final RangeHash slot = ring[next];
         next = (next + 1) % ring.length;
@@ -35,7 +33,7 @@ public final class RangeHashes {
         return slot;
     }
 
-    /** @return the newest hash that ends at the same mark as the argument; null if there is none. */
+    /** Returns the newest hash that ends at the same mark entry as the argument, or null if there is none. */
     public RangeHash find(final RangeHash mark) {
         for (int position = size - 1; position >= 0; position--) {
             if (get(position).hasMarkOf(mark)) {
@@ -45,7 +43,7 @@ public final class RangeHashes {
         return null;
     }
 
-    /** Replaces the content by the newest hashes of another, as many as fit. */
+    /** Replaces this ring's contents with the newest hashes of {@code other}, up to this ring's capacity. */
     public void set(final RangeHashes other) {
         clear();
         for (int position = Math.max(0, other.size - ring.length); position < other.size; position++) {
@@ -53,7 +51,6 @@ public final class RangeHashes {
         }
     }
 
-    /** Forgets all. */
     public void clear() {
         size = 0;
     }

@@ -1,7 +1,7 @@
 /**
- * Finds members whose custom state machine has diverged. The leader logs a mark about once a second. Each member hashes the table writes and replies
- * between two marks ({@link io.cairn.engine.divergence.EffectHash}) and sends the result with its introductions. The leader logs the hash that a
- * majority of the voters agree on ({@link io.cairn.engine.divergence.HashVote}), and a member that applies this entry with another hash stops.
- * Because the majority's hash is in the log, a member that catches up or replays is checked too. Internal.
+ * Detects members whose custom state machine has diverged. The leader appends a <i>mark</i> entry about once a second. Each member hashes the table
+ * writes and replies between two marks ({@link io.cairn.engine.divergence.EffectHash}) and sends the result in its Hello messages. The leader appends
+ * the hash that a majority of voters agrees on ({@link io.cairn.engine.divergence.HashVote}), and a member whose own hash differs stops when it
+ * applies that entry. Because the majority's hash is in the log, members that catch up or replay are checked too. Internal.
  */
 package io.cairn.engine.divergence;
