@@ -7,27 +7,31 @@ import org.agrona.MutableDirectBuffer;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * An ordered map from byte strings to byte strings (unsigned lexicographic order) over the pages of an arena.
- * <p>
- * Keys are 0 to {@link #KEY_LENGTH_MAX} bytes long, values 0 to {@link #VALUE_LENGTH_MAX}. No method allocates on the heap but {@link #cursor()},
- * and the first one that sees a longer key than any before.
- * Owner: the writer thread. Buffers given are only read (written) during the call, and must not lie in the
- * tree's own pages (a {@link ValueView} of it, for one). Errors: {@link IllegalArgumentException} for a key or value out of bounds,
- * before anything is changed; {@link PageStateException} when the arena is exhausted, which is fatal.
+ * A copy-on-write B+ tree that maps byte strings to byte strings, in unsigned lexicographic key order. Keys have 0 to {@link #KEY_LENGTH_MAX} bytes,
+ * and values 0 to {@link #VALUE_LENGTH_MAX}. Owned by the arena's writer thread.
+ *
+ * <p>Buffer arguments are accessed only during the call. They must not point into this tree's own pages, as a {@link ValueView} of the tree may. Only
+ * {@link #cursor()}, and a call with a key that is longer than any before, allocate on the Java heap.
+ *
+ * <p>A key or value of invalid length causes an {@link IllegalArgumentException} before anything is modified. Running out of pages causes a
+ * {@link PageStateException}, which is fatal.
  */
 public final class BTree {
-    /** Longest key in bytes. What a key has beyond {@link PageDescriptor#keyLengthMax(int)} takes pages of its own. */
+    /** The maximum key length in bytes. The part of a key beyond {@link PageDescriptor#keyLengthMax(int)} is stored in overflow pages. */
     public static final int KEY_LENGTH_MAX = 60 * 1024;
-    /** Longest value in bytes. */
+    /** The maximum value length in bytes. */
     public static final int VALUE_LENGTH_MAX = 1 << 30;
 
-    /** Pages that are freed at once after subtrees were detached: all of them, for a small range. */
+    /**
+     * The number of pages that a range delete frees immediately after detaching subtrees. This is enough for a small range; the rest is freed
+     * incrementally.
+     */
     private static final int DROP_STEPS = 64;
     private static final Outlined<BTree> PUT = (tree, unused) -> tree.putLoaded() ? 1 : 0;
     private static final Outlined<BTree> DESCEND = (tree, routed) -> tree.descend(routed != 0);
     private static final Outlined<BTree> REINSERT = BTree::reinsert;
 
-    /** Null unless other threads read this tree. */
+    /** The lock-free reader of this tree, or null if no other thread reads it. */
     OptimisticTree optimistic;
     private final PageArena arena;
     private final PageEditor editor;
@@ -43,7 +47,10 @@ public final class BTree {
     private int cataloguedRoot;
     private long cataloguedEpoch;
     private long size;
-    /** The version after the last overwrite in place, and its slot. While the version stands, the path leads to a live leaf. */
+    /**
+     * The tree version after the last in-place overwrite, whose slot is {@code overwriteIndex}. While the tree is still at this version, {@code path}
+     * leads to that slot's leaf.
+     */
     private long overwriteVersion = -1;
     private int overwriteIndex;
 
@@ -63,27 +70,17 @@ public final class BTree {
         size = TreeReader.size(arena, rootPageId);
     }
 
-    /** @return id of the table. */
+    /** Returns the id of the table that this tree stores. */
     public int tableId() {
         return tableId;
     }
 
-    /** @return number of entries. */
+    /** Returns the number of entries in the tree. */
     public long size() {
         return size;
     }
 
-    /**
-     * Insert or replace.
-     *
-     * @param keyBuffer   that holds the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   of the key.
-     * @param valueBuffer that holds the value.
-     * @param valueOffset of the value.
-     * @param valueLength of the value.
-     * @return true when the key was new.
-     */
+    /** Inserts a key with its value, or replaces the value of an existing key. Returns true if the key is new. */
     public boolean put(
         final DirectBuffer keyBuffer,
         final int keyOffset,
@@ -123,15 +120,9 @@ public final class BTree {
     }
 
     /**
-     * Insert behind the last entry: the way to load entries that are already in order, which leaves full pages.
+     * Inserts an entry after the last one. Use this to bulk-load sorted entries; it leaves the pages full.
      *
-     * @param keyBuffer   that holds the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   of the key.
-     * @param valueBuffer that holds the value.
-     * @param valueOffset of the value.
-     * @param valueLength of the value.
-     * @throws IllegalArgumentException when the key is not greater than the last one.
+     * @throws IllegalArgumentException if the key is not greater than the last key in the tree.
      */
     public void append(
         final DirectBuffer keyBuffer,
@@ -167,15 +158,9 @@ public final class BTree {
     }
 
     /**
-     * Copy a value out.
+     * Copies up to {@code dstCapacity} bytes of a key's value to {@code dst}.
      *
-     * @param keyBuffer   that holds the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   of the key.
-     * @param dst         to copy to.
-     * @param dstOffset   of the first byte.
-     * @param dstCapacity bytes to copy at most.
-     * @return the full length of the value, of which at most dstCapacity bytes were copied; -1 when the key is missing.
+     * @return the full length of the value, or -1 if the key does not exist.
      */
     public int get(
         final DirectBuffer keyBuffer,
@@ -187,27 +172,12 @@ public final class BTree {
         return reader.get(keyBuffer, keyOffset, keyLength, dst, dstOffset, dstCapacity);
     }
 
-    /**
-     * Look at a value where it lies.
-     *
-     * @param keyBuffer that holds the key.
-     * @param keyOffset of the key.
-     * @param keyLength of the key.
-     * @param view      to point at the value.
-     * @return false when the key is missing; the view is unchanged then.
-     */
+    /** Points {@code view} at a key's value in the tree. If the key does not exist, returns false and leaves the view unchanged. */
     public boolean find(final DirectBuffer keyBuffer, final int keyOffset, final int keyLength, final ValueView view) {
         return reader.find(keyBuffer, keyOffset, keyLength, view);
     }
 
-    /**
-     * Remove an entry.
-     *
-     * @param keyBuffer that holds the key.
-     * @param keyOffset of the key.
-     * @param keyLength of the key.
-     * @return false when the key was missing.
-     */
+    /** Removes a key. Returns false if the key did not exist. */
     public boolean remove(final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
         key.load(keyBuffer, keyOffset, keyLength);
         if (root.pageId == NULL_PAGE) {
@@ -228,17 +198,12 @@ public final class BTree {
     }
 
     /**
-     * Remove the first entries whose keys are at least one key and less than another. Subtrees that lie inside the range are detached
-     * without reading them, and their pages are given back as after {@link #clear()}.
+     * Removes up to {@code limit} entries, in ascending order, from {@code from} (inclusive) to {@code to} (exclusive). Subtrees that lie entirely
+     * inside the range are detached without being scanned, and their pages are freed incrementally, as after {@link #clear()}.
      *
-     * @param from       buffer that holds the inclusive beginning.
-     * @param fromOffset of the beginning.
-     * @param fromLength of the beginning; 0 for the beginning of the tree.
-     * @param to         buffer that holds the exclusive end, or null for the end of the tree.
-     * @param toOffset   of the end.
-     * @param toLength   of the end.
-     * @param limit      most entries to remove.
-     * @return number of entries removed; less than the limit when the range is empty now.
+     * @param fromLength the length of the lower bound, or 0 to start at the first key.
+     * @param to holds the upper bound, or is null for no upper bound.
+     * @return the number of entries removed. If it is less than {@code limit}, the range is now empty.
      */
     public long removeRange(
         final DirectBuffer from,
@@ -270,7 +235,7 @@ public final class BTree {
         }
     }
 
-    /** Removes subtrees or a part of a leaf at the beginning of the range. */
+    /** Removes either a run of subtrees or part of one leaf from the start of the range, and returns the number of entries removed. */
     private long removeSome(final boolean hasEnd, final long limit) {
         long leaf = path.descend(root.pageId, key);
         final int found = SlottedPage.search(leaf, 0, key);
@@ -295,7 +260,7 @@ public final class BTree {
         return end - begin;
     }
 
-    /** Remove every entry. The pages are given back little by little as others are allocated. */
+    /** Removes all entries. The tree's pages are freed incrementally during later page allocations. */
     public void clear() {
         if (root.pageId != NULL_PAGE) {
             onRemoved(null, 0, 0, size);
@@ -315,7 +280,7 @@ public final class BTree {
         }
     }
 
-    /** @return a new cursor over this tree. */
+    /** Creates a new cursor over this tree. */
     public BTreeCursor cursor() {
         return new BTreeCursor(arena, root);
     }
@@ -332,7 +297,7 @@ public final class BTree {
         return root.pageId;
     }
 
-    /** @return false if the pending value does not fit where the old one is. */
+    /** Overwrites a slot's inline value in place. Returns false if the old value is not inline or is shorter than the new one. */
     private boolean overwrite(final int index) {
         final long leaf = path.pages[path.leafDepth];
         final long slot = SlottedPage.slot(leaf, index);
@@ -353,7 +318,11 @@ public final class BTree {
         return true;
     }
 
-    /** Inserts the key and the pending value, in place of the key's entry if it was found. @param found as {@link SlottedPage#search}. */
+    /**
+     * Inserts the loaded key with the pending value, first removing the key's old entry if there is one.
+     *
+     * @param found the result of {@link SlottedPage#search} for the key.
+     */
     private long reinsert(final int found) {
         final long leaf = path.pages[path.leafDepth];
         final int index = found < 0 ? ~found : found;
@@ -364,7 +333,7 @@ public final class BTree {
             path.addEntries(1);
         } else {
             if (key.isLong()) {
-                // The stored form keeps its chain.
+                // Copy the existing stored form of the long key, so that its overflow chain is reused.
                 SlottedPage.copyKey(leaf, index, key);
             }
             wasShared = old < 0 && LeafValues.retire(arena, leaf, index, index + 1);
@@ -382,7 +351,7 @@ public final class BTree {
         return 0;
     }
 
-    /** @return true when the path may no longer lead to the leaf. */
+    /** Merges the leaf with a sibling if an overwrite has left it sparse. Returns true if {@code path} may no longer lead to the leaf. */
     private boolean mergeIfSparse(final long leaf) {
         final boolean isSparse = path.leafDepth > 0 && shape.isWorthMergingAfterOverwrite(leaf);
         if (isSparse) {
@@ -406,10 +375,11 @@ public final class BTree {
     }
 
     /**
-     * The path leads to a leaf whose first key is the first of the range. Detaches the highest run of siblings that begins with this key and lies
-     * inside the range. A branch whose size is not known is entered instead.
+     * Detaches a run of sibling subtrees that starts at the first key of the range and lies entirely inside it, as high in the tree as possible.
+     * {@code path} must lead to a leaf whose first key is the first key of the range. If a branch's entry count is unknown, its children are tried
+     * instead.
      *
-     * @return entries removed; 0 when the range or the limit ends inside the leaf, or may end there.
+     * @return the number of entries removed, or 0 if the range or the limit may end inside that leaf.
      */
     private long detachSubtrees(final boolean hasEnd, final long limit) {
         int top = path.leafDepth - 1;
@@ -463,7 +433,7 @@ public final class BTree {
         return entries;
     }
 
-    /** Go down to the leaf that covers the key. @return as {@link SlottedPage#search}. */
+    /** Moves {@code path} to the leaf that covers the loaded key, and returns the result of {@link SlottedPage#search} in that leaf. */
     private int find() {
         final long route = root.lookups == null ? LookupBatch.NO_ROUTE : root.lookups.takeRoute(key);
         long leaf = 0;
@@ -473,14 +443,20 @@ public final class BTree {
             leaf = path.follow(root.pageId, route);
             slot = LookupBatch.slotAt(route, 0);
         } else if (overwriteVersion == root.version && cataloguedEpoch == arena.epoch()) {
-            // Keys that are overwritten in order, as the replies of a session are, need no descent. Only pages of this epoch keep their addresses.
+            // Try the slot after the last overwrite, so that sequential overwrites, such as session replies, skip the descent. The cached addresses
+            // are valid only within the same epoch.
             leaf = path.pages[path.leafDepth];
             slot = overwriteIndex + 1;
         }
         return leaf != 0 && SlottedPage.holds(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, leaf != 0 && isRouted ? 1 : 0);
     }
 
-    /** @param isRouted true if the path leads to a leaf that may cover the key. It does if it has keys on both sides. */
+    /**
+     * Finds the leaf for the loaded key, and returns the result of {@link SlottedPage#search} in that leaf.
+     *
+     * @param isRouted true if {@code path} already leads to a candidate leaf from prefetching. That leaf is used if it contains the key, or keys on
+     *     both sides of it.
+     */
     private int descend(final boolean isRouted) {
         if (isRouted) {
             final long guessed = path.pages[path.leafDepth];
@@ -500,7 +476,10 @@ public final class BTree {
         valueBuffer.boundsCheck(valueOffset, valueLength);
     }
 
-    /** The size lies in the root page, which every change has made current; a root that moved is catalogued at once. */
+    /**
+     * Completes a modification. Stores the new size in the root page, which is already in the current epoch, and updates the catalog if the root has
+     * moved.
+     */
     private void changed(final long newSize) {
         root.version++;
         final int rootPageId = root.pageId;
@@ -511,7 +490,8 @@ public final class BTree {
         }
         PageStateException.check(newSize >= 0 && (newSize == 0) == (rootPageId == NULL_PAGE), "the size of a tree does not match its root");
         size = newSize;
-        // A root may enter a new epoch under its old id. The catalog must follow, or an incremental snapshot would skip the tree.
+        // Update the catalog even if the root kept its page id in a new epoch. Otherwise an incremental snapshot would see an old catalog leaf and
+        // skip this tree.
         if (rootPageId != cataloguedRoot || cataloguedEpoch != arena.epoch()) {
             cataloguedEpoch = arena.epoch();
             cataloguedRoot = rootPageId;

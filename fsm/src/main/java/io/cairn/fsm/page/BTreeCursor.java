@@ -7,9 +7,11 @@ import org.agrona.concurrent.UnsafeBuffer;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * Stands on an entry of a tree and walks in key order, both ways. {@code for (boolean on = cursor.seek(…); on; on = cursor.next())}.
- * A cursor of a live tree must seek again after the tree has changed: otherwise it throws {@link IllegalStateException}. Moving and
- * reading do not allocate. Owner: the thread that owns the tree; a cursor of a pinned tree is usable while the pin holds.
+ * Iterates over a tree's entries in key order, in either direction: {@code for (boolean on = cursor.seek(…); on; on = cursor.next())}. Moving and
+ * reading do not allocate.
+ *
+ * <p>After a live tree has been modified, the cursor throws {@link IllegalStateException} until the next seek. A cursor over a pinned tree is valid
+ * while the pin is held. Owned by the thread that owns the tree.
  */
 public final class BTreeCursor {
     private final PageArena arena;
@@ -29,14 +31,7 @@ public final class BTreeCursor {
         key = new KeyBuffer(arena);
     }
 
-    /**
-     * Stand on the first entry whose key is at least this.
-     *
-     * @param keyBuffer that holds the key.
-     * @param keyOffset of the key.
-     * @param keyLength of the key.
-     * @return false when there is none.
-     */
+    /** Moves to the first entry whose key is greater than or equal to the given key. Returns false if there is none. */
     public boolean seek(final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
         if (!seekSlot(keyBuffer, keyOffset, keyLength)) {
             return false;
@@ -44,14 +39,7 @@ public final class BTreeCursor {
         return index < count || nextLeaf();
     }
 
-    /**
-     * Stand on the last entry whose key is less than this.
-     *
-     * @param keyBuffer that holds the key.
-     * @param keyOffset of the key.
-     * @param keyLength of the key.
-     * @return false when there is none.
-     */
+    /** Moves to the last entry whose key is less than the given key. Returns false if there is none. */
     public boolean seekBefore(final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
         if (!seekSlot(keyBuffer, keyOffset, keyLength)) {
             return false;
@@ -60,47 +48,31 @@ public final class BTreeCursor {
         return index >= 0 || previousLeaf();
     }
 
-    /**
-     * Stand on the first entry.
-     *
-     * @return false when the tree is empty.
-     */
+    /** Moves to the first entry. Returns false if the tree is empty. */
     public boolean seekFirst() {
         return seekEdge(false);
     }
 
-    /**
-     * Stand on the last entry.
-     *
-     * @return false when the tree is empty.
-     */
+    /** Moves to the last entry. Returns false if the tree is empty. */
     public boolean seekLast() {
         return seekEdge(true);
     }
 
-    /**
-     * Step to the entry that follows.
-     *
-     * @return false at the end; the cursor then stands on no entry.
-     */
+    /** Moves to the next entry. Returns false if there is none, after which the cursor must seek again. */
     public boolean next() {
         checkPlace();
         keyLoaded = false;
         return ++index < count || nextLeaf();
     }
 
-    /**
-     * Step to the entry before.
-     *
-     * @return false at the beginning; the cursor then stands on no entry.
-     */
+    /** Moves to the previous entry. Returns false if there is none, after which the cursor must seek again. */
     public boolean previous() {
         checkPlace();
         keyLoaded = false;
         return --index >= 0 || previousLeaf();
     }
 
-    /** @return bytes of the current key. */
+    /** Returns the length of the current key in bytes. */
     public int keyLength() {
         checkPlace();
         final int guard = arena.enter();
@@ -111,27 +83,21 @@ public final class BTreeCursor {
         }
     }
 
-    /** @return the current key in the cursor's own buffer (capacity is its length), valid until the cursor moves. */
+    /** Returns a buffer that contains exactly the current key. The cursor owns the buffer, which is valid until the cursor moves. */
     public DirectBuffer key() {
         loadKey();
         keyView.wrap(key.bytes, 0, key.length);
         return keyView;
     }
 
-    /**
-     * Copy the current key.
-     *
-     * @param dst       to copy to.
-     * @param dstOffset of the first byte.
-     * @return its length.
-     */
+    /** Copies the current key to {@code dst} and returns its length. */
     public int copyKey(final MutableDirectBuffer dst, final int dstOffset) {
         loadKey();
         dst.putBytes(dstOffset, key.bytes, 0, key.length);
         return key.length;
     }
 
-    /** @return bytes of the current value. */
+    /** Returns the length of the current value in bytes. */
     public int valueLength() {
         checkPlace();
         final int guard = arena.enter();
@@ -144,11 +110,7 @@ public final class BTreeCursor {
         }
     }
 
-    /**
-     * Look at the current value where it lies.
-     *
-     * @param view to point at it.
-     */
+    /** Points {@code view} at the current entry's value. */
     public void value(final ValueView view) {
         checkPlace();
         final int guard = arena.enter();
@@ -160,14 +122,7 @@ public final class BTreeCursor {
         }
     }
 
-    /**
-     * Copy the current value.
-     *
-     * @param dst         to copy to.
-     * @param dstOffset   of the first byte.
-     * @param dstCapacity bytes to copy at most.
-     * @return its full length, of which at most the capacity is copied.
-     */
+    /** Copies up to {@code dstCapacity} bytes of the current value to {@code dst}, and returns the value's full length. */
     public int copyValue(final MutableDirectBuffer dst, final int dstOffset, final int dstCapacity) {
         checkPlace();
         final int guard = arena.enter();
@@ -252,7 +207,7 @@ public final class BTreeCursor {
         index = path.indexes[path.leafDepth];
     }
 
-    /** Inside a guard. */
+    /** Returns the address of the current leaf. The caller must hold a guard from {@link PageArena#enter()}. */
     private long leaf() {
         return arena.address(path.pageIds[path.leafDepth]);
     }

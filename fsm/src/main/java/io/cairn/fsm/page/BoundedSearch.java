@@ -6,8 +6,8 @@ import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
 
 /**
- * Searches a page that the writer may be changing. Every count, offset and length is loaded once and clamped, so the search ends and stays inside
- * the page whatever it contains. The result means something only if {@link PageVersions} validates the page afterwards. Stateless.
+ * Searches a page that the writer may be modifying concurrently. Every count, offset and length is loaded once and clamped, so the search terminates
+ * and stays inside the page regardless of its content. The result is meaningful only if {@link PageVersions} validates the page afterwards.
  */
 final class BoundedSearch {
     private static long prefetchSink;
@@ -15,7 +15,10 @@ final class BoundedSearch {
     private BoundedSearch() {
     }
 
-    /** Keeps the compiler from removing loads, practically without ever writing to memory that readers share. */
+    /**
+     * Consumes the result of prefetch loads, so that the JIT compiler cannot eliminate them. The store almost never executes, so readers do not
+     * contend on a shared cache line.
+     */
     static void keep(final long loaded) {
         if (loaded == 0x1E3779B9) {
             prefetchSink = loaded;
@@ -26,7 +29,7 @@ final class BoundedSearch {
         return Math.min(SlottedPage.count(page), (pageSize - HEADER_LENGTH) / SLOT_LENGTH);
     }
 
-    /** @return the key's slot, or the complement of its insertion point, which is at least {@code first}. */
+    /** Returns the key's slot index. If the key is absent, returns the bitwise complement of its insertion point, which is at least {@code first}. */
     static int search(final long page, final int pageSize, final int first, final byte[] key) {
         final int count = count(page, pageSize);
         if (count <= first) {
@@ -46,7 +49,8 @@ final class BoundedSearch {
         }
         final int firstProbe = low;
         int high = count - 1;
-        // The first probe decides unless several keys have the same head.
+        // Binary search that starts at the lower bound. The first comparison is enough unless several keys share their first eight bytes after the
+        // prefix.
         for (int probe = low; low <= high; probe = low + high >>> 1) {
             final long slot = SlottedPage.slot(page, probe);
             final long slotHead = SlottedPage.head(slot);
@@ -74,7 +78,7 @@ final class BoundedSearch {
         return Bytes.compare(page + offset, Math.min(slotTail, pageSize - offset), key, prefix + Long.BYTES, keyTail);
     }
 
-    /** The eight bytes after the prefix as a big-endian number, padded with zeros. */
+    /** Returns the key's head: the eight bytes after the page prefix as a big-endian number, padded with zeros. */
     private static long head(final byte[] key, final int prefix) {
         if (prefix + Long.BYTES <= key.length) {
             return Long.reverseBytes(UnsafeApi.getLong(key, Bytes.ARRAY_BASE + prefix));

@@ -5,21 +5,23 @@ import org.agrona.UnsafeApi;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
 
 /**
- * Binary searches in several branches, which take each step together. The steps of different searches are independent and have no conditional jumps,
- * so their cache misses overlap, and each search loads only the lines that it needs.
- * <p>
- * A narrow search compares the heads of the keys. Where most keys of a branch are longer, many heads are equal, and a wide search compares eight more
- * bytes. A tie that remains is left to {@link SlottedPage#childIndex}.
- * <p>
- * Owner: one {@link LookupBatch}, inside a guard.
+ * Runs binary searches in several branch pages in lockstep. The searches are independent and have no conditional jumps, so their cache misses
+ * overlap, and each loads only the cache lines that it needs.
+ *
+ * <p>A narrow search compares only the key heads, the first eight bytes after the page prefix. If most keys in a branch are longer than that, many
+ * heads are equal, so a wide search compares eight more bytes. {@link SlottedPage#childIndex} resolves any remaining tie.
+ *
+ * <p>Owned by one {@link LookupBatch}, which must hold a guard from {@link PageArena#enter()}.
  */
 final class BranchSearches {
     private final int pageSize;
-    /** Wide searches fill these arrays from the start, narrow ones from the end. */
+    /**
+     * The page that each search examines. In this and the following arrays, wide searches are stored from the start and narrow searches from the end.
+     */
     private final long[] pages;
     private final long[] heads;
     private final long[] tails;
-    /** The answer is among so many slots from this address. */
+    /** The remaining range of each search: {@code counts[i]} slots, starting at address {@code slots[i]}. */
     private final long[] slots;
     private final int[] counts;
 
@@ -45,8 +47,8 @@ final class BranchSearches {
     }
 
     /**
-     * @param key not a long one.
-     * @return the number of the search.
+     * Adds a search for a key in a branch page, and returns the handle to pass to {@link #childIndex}. The key must not be a
+     * {@linkplain KeyBuffer#isLong() long key}.
      */
     int add(final long branch, final KeyBuffer key) {
         final int count = SlottedPage.count(branch);
@@ -66,7 +68,7 @@ final class BranchSearches {
 
     void run() {
         for (int left = countMax; left > 1; left -= left >>> 1) {
-            // The loop of a wide step is too long for the processor to run ahead through it.
+            // Prefetch the key tails in a short loop. The loop in stepWide() is too long for the CPU to overlap its cache misses.
             long sum = 0;
             for (int i = 0; i < wideEnd; i++) {
                 final long probe = slots[i] + (counts[i] >>> 1) * SLOT_LENGTH;
@@ -78,7 +80,7 @@ final class BranchSearches {
         }
     }
 
-    /** Ignores the last bit of the heads, so that their difference cannot overflow. */
+    /** Halves the range of every narrow search. The comparison ignores the lowest bit of the heads, so that their difference cannot overflow. */
     private void stepNarrow() {
         for (int i = narrowStart; i < slots.length; i++) {
             final int half = counts[i] >>> 1;
@@ -99,7 +101,7 @@ final class BranchSearches {
         }
     }
 
-    /** After {@link #run}. @return as {@link SlottedPage#childIndex}. */
+    /** Returns the index of the child that covers a search's key, as {@link SlottedPage#childIndex} would. Call {@link #run} first. */
     int childIndex(final int search, final KeyBuffer key) {
         final long page = pages[search];
         final long slot = slots[search];
@@ -107,14 +109,17 @@ final class BranchSearches {
         return isTie ? SlottedPage.childIndex(page, key) : (int)(slot - SlottedPage.slot(page, 0)) / SLOT_LENGTH;
     }
 
-    /** @return the eight bytes after a slot's head, zero-padded. Loads bytes before a shorter tail, which belong to the page. */
+    /**
+     * Returns the eight key bytes after a slot's head, padded with zeros. For a shorter tail, the load starts before the tail, which is still inside
+     * the page.
+     */
     private static long tail(final long page, final long slot) {
         final int length = Math.min(Long.BYTES, SlottedPage.tailLength(SlottedPage.suffixLength(slot)));
         final int halfShift = (Long.BYTES - length) * (Byte.SIZE / 2);
         return Long.reverseBytes(UnsafeApi.getLong(page + SlottedPage.heapOffset(slot) + length - Long.BYTES)) << halfShift << halfShift;
     }
 
-    /** @return all ones if the first number is less as an unsigned one, else 0. */
+    /** Branch-free unsigned comparison: returns -1 (all bits set) if {@code a} is less than {@code b}, and 0 otherwise. */
     private static long below(final long a, final long b) {
         return (~a & b | ~(a ^ b) & a - b) >> 63;
     }

@@ -4,9 +4,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
 /**
- * Moves and compares short runs of raw memory. A base of null means that the address is absolute; otherwise it is an array with the
- * address relative to it, as in Unsafe. Nothing is written outside the lengths given. These methods are inlined in many places, so
- * they have as few loops as possible.
+ * Copies and compares short ranges of raw memory. As in {@code Unsafe}, an address is absolute if its base is null, and otherwise is an offset into
+ * the base array. No method writes outside the given range. The methods are inlined at many call sites, so they use as few loops as possible.
  */
 final class Bytes {
     static final long ARRAY_BASE = UnsafeApi.arrayBaseOffset(byte[].class);
@@ -14,14 +13,14 @@ final class Bytes {
     private Bytes() {
     }
 
-    /** Copy between regions that do not overlap. */
+    /** Copies bytes between two ranges that must not overlap. */
     static void copy(final Object srcBase, final long src, final Object dstBase, final long dst, final int length) {
         UnsafeApi.copyMemory(srcBase, src, dstBase, dst, length);
     }
 
     /**
-     * Compare bytes of a page with bytes of an array as unsigned numbers, the shorter run first when it is a prefix of the other. Loads up to eight
-     * bytes before each run, which belong to the page's header or the array's.
+     * Compares bytes in a page with bytes in an array, in unsigned lexicographic order. May load up to eight bytes before each range, which is safe
+     * because pages and arrays both start with a header.
      */
     static int compare(final long address, final int length, final byte[] array, final int arrayOffset, final int arrayLength) {
         final int common = Math.min(length, arrayLength);
@@ -40,9 +39,7 @@ final class Bytes {
         return length - arrayLength;
     }
 
-    /**
-     * @return number of leading bytes that two runs have in common.
-     */
+    /** Returns the length of the common prefix of two byte ranges. */
     static int common(final byte[] a, final int aLength, final byte[] b, final int bLength) {
         final int length = Math.min(aLength, bLength);
         int i = 0;
@@ -52,7 +49,7 @@ final class Bytes {
         return i;
     }
 
-    /** Order of two runs as unsigned numbers, the shorter one first when it is a prefix of the other. */
+    /** Compares two byte ranges in unsigned lexicographic order, in which a prefix sorts before any longer range. */
     static int order(
         final DirectBuffer a,
         final int aOffset,
@@ -65,7 +62,7 @@ final class Bytes {
         return i < length ? (a.getByte(aOffset + i) & 0xFF) - (b.getByte(bOffset + i) & 0xFF) : aLength - bLength;
     }
 
-    /** Index of the first byte in which two runs of one length differ, or the length. */
+    /** Returns the index of the first byte at which two ranges differ, or {@code length} if they are equal. */
     static int mismatch(final DirectBuffer a, final int aOffset, final DirectBuffer b, final int bOffset, final int length) {
         int i = 0;
         while (i + Long.BYTES <= length && a.getLong(aOffset + i) == b.getLong(bOffset + i)) {

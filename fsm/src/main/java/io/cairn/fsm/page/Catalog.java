@@ -10,9 +10,9 @@ import java.util.Arrays;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * The tree of trees: table id (i32, big-endian, so that ids are in order) to {@code root page id i32 | next table id i32 | name}. The
- * entry of id 0 is no table: its second field is the id of the next table to be made, so that ids are never used again. Owner: the
- * writer thread.
+ * The B-tree that lists all tables. It maps a table id (i32, big-endian so that ids sort numerically) to {@code root page id i32 | next table id i32
+ * | name}. The entry with id 0 is not a table: it stores the id of the next table to be created, so that ids are never reused. Owned by the writer
+ * thread.
  */
 final class Catalog {
     static final int KEY_LENGTH = 4;
@@ -20,13 +20,13 @@ final class Catalog {
     static final int NEXT_ID_OFFSET = 4;
     static final int NAME_OFFSET = 8;
 
-    /** Sees the writes to all tables; null for none. */
+    /** The listener that is notified of writes to any table, or null if there is none. */
     WriteListener listener;
 
     private final PageArena arena;
     private final BTree tree;
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[KEY_LENGTH]);
-    /** Of the tables that are there, rising, as ids are given: beside each its tree, its name and its entry. */
+    /** The ids of the existing tables, in ascending order. The parallel arrays below hold each table's tree, name and catalog entry. */
     private int[] ids = new int[8];
     private BTree[] trees = new BTree[8];
     private String[] names = new String[8];
@@ -89,7 +89,7 @@ final class Catalog {
         return trees[tableCount - 1];
     }
 
-    /** A table under an id that somebody else gave it, not below any id that was ever given here. */
+    /** Creates a table with an id that another replica assigned. The id must be at least {@link #nextTableId()}. */
     void create(final String name, final int tableId) {
         PageStateException.check(tableId >= nextTableId, "table id " + tableId + " was given before");
         nextTableId = tableId;
@@ -100,7 +100,7 @@ final class Catalog {
         return nextTableId;
     }
 
-    /** No id below this is given any more. */
+    /** Raises the next table id, so that no lower id is ever assigned. */
     void nextTableId(final int tableId) {
         PageStateException.check(tableId >= nextTableId, "the next table id does not go back from " + nextTableId + " to " + tableId);
         if (tableId > nextTableId) {
@@ -161,7 +161,7 @@ final class Catalog {
         }
     }
 
-    /** The catalog's leaf is made current at once, so that no page of an older epoch leads to one of the current epoch. */
+    /** Records a table's new root page. This happens immediately, to keep the invariant that no page refers to a page of a newer epoch. */
     void rootMoved(final int tableId, final int rootPageId) {
         final int at = at(tableId);
         if (at < 0) {
@@ -191,7 +191,10 @@ final class Catalog {
         tableCount++;
     }
 
-    /** Ids are never given twice, so they say nothing about how many tables there are. */
+    /**
+     * Returns a table's position in the arrays, or a negative number if it does not exist. Ids are never reused and can be sparse, so they cannot
+     * serve as array indexes.
+     */
     private int at(final int tableId) {
         return Arrays.binarySearch(ids, 0, tableCount, tableId);
     }

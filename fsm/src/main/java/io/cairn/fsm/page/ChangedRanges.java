@@ -9,14 +9,14 @@ import java.nio.ByteOrder;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * Walks the leaves of one pinned table that are newer than an epoch, in key order: the ranges of keys that may differ from what the table was
- * when that epoch was frozen, and what is in them now. It does not depend on how another replica lays out its pages.
- * <p>
- * Every key that was put, replaced or removed since lies in one of the ranges ({@code TreeShape.renewHeir} says why), so a replica whose state
- * is that of the base, or any later one that is not behind the root, becomes equal to the root when it replaces these ranges by what is in them:
- * a key outside of them has not changed since the base, so it is the same in all states between. Parents are never older than their children,
- * so the cost is proportional to the change. Can stop after any leaf and go on later, as long as the pin holds. Does not allocate. Owner: the
- * thread that holds the pin.
+ * Iterates, in key order, over the leaves of a pinned table that were modified after a base epoch. Each leaf yields a key range that may have
+ * changed, and the entries that the range now contains. The result does not depend on another replica's page layout.
+ *
+ * <p>Every key that was put or removed after the base epoch lies in one of these ranges; {@code TreeShape.renewHeir} explains why. All other keys are
+ * the same in every state from the base to the pinned root. A replica in any of those states can therefore catch up by replacing just these ranges.
+ *
+ * <p>A parent page is never older than its children, so the cost is proportional to the amount of change. Iteration does not allocate, and can pause
+ * after any leaf as long as the pin is held. Owned by the thread that holds the pin.
  */
 public final class ChangedRanges {
     private final PageArena arena;
@@ -31,9 +31,7 @@ public final class ChangedRanges {
     private int startPageId = NULL_PAGE;
     private boolean whole;
 
-    /**
-     * @param tables of the pins.
-     */
+    /** Creates an iterator for pinned roots of the given tables. */
     public ChangedRanges(final Tables tables) {
         arena = tables.arena();
         catalog = new TreeReader(arena, catalogRoot);
@@ -41,12 +39,9 @@ public final class ChangedRanges {
     }
 
     /**
-     * Begin with a table.
+     * Starts iterating over one table of a pinned root. Returns false if the table does not exist.
      *
-     * @param pin     that is held.
-     * @param tableId of a table.
-     * @param base    leaves of this epoch and older ones are passed over; 0 for none.
-     * @return false when there is no such table.
+     * @param base leaves of this epoch or older are skipped; 0 includes all leaves.
      */
     public boolean start(final Pin pin, final int tableId, final long base) {
         catalogRoot.set(pin.root().catalogRoot(), pin);
@@ -57,7 +52,7 @@ public final class ChangedRanges {
             return false;
         }
         startPageId = view.piece().getInt(Catalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN);
-        // An empty table has no page that could tell when it became empty.
+        // An empty table has no page whose epoch shows when it was emptied, so report its entire key space as changed.
         whole = startPageId == NULL_PAGE;
         baseEpoch = base;
         depth = -1;
@@ -65,11 +60,7 @@ public final class ChangedRanges {
         return true;
     }
 
-    /**
-     * Go to the next range.
-     *
-     * @return false when there is none.
-     */
+    /** Advances to the next changed range. Returns false if there are no more ranges. */
     public boolean next() {
         catalogRoot.checkReadable();
         if (whole) {
@@ -101,7 +92,10 @@ public final class ChangedRanges {
         }
     }
 
-    /** @return true when the page is a leaf to stop at; a branch is entered before its first child. */
+    /**
+     * Visits a page unless it is unchanged since the base epoch. Returns true for a changed leaf. A changed branch is pushed onto the stack,
+     * positioned before its first child.
+     */
     private boolean enter(final int pageId) {
         if (!isNewer(pageId)) {
             return false;
@@ -117,11 +111,9 @@ public final class ChangedRanges {
     }
 
     /**
-     * Copy the inclusive beginning of the range.
+     * Copies the current range's inclusive lower bound to {@code dst}.
      *
-     * @param dst       to copy to.
-     * @param dstOffset of the first byte.
-     * @return its length; 0 for the beginning of the table.
+     * @return the bound's length, or 0 if the range starts at the beginning of the table.
      */
     public int low(final MutableDirectBuffer dst, final int dstOffset) {
         final int guard = arena.enter();
@@ -138,11 +130,9 @@ public final class ChangedRanges {
     }
 
     /**
-     * Copy the exclusive end of the range.
+     * Copies the current range's exclusive upper bound to {@code dst}.
      *
-     * @param dst       to copy to.
-     * @param dstOffset of the first byte.
-     * @return its length; -1 for the end of the table.
+     * @return the bound's length, or -1 if the range extends to the end of the table.
      */
     public int high(final MutableDirectBuffer dst, final int dstOffset) {
         final int guard = arena.enter();
@@ -158,7 +148,7 @@ public final class ChangedRanges {
         }
     }
 
-    /** @return number of entries in the range. */
+    /** Returns the number of entries in the current range. */
     public int count() {
         final int guard = arena.enter();
         try {
@@ -168,14 +158,7 @@ public final class ChangedRanges {
         }
     }
 
-    /**
-     * Copy the key of an entry.
-     *
-     * @param index     of the entry, from 0.
-     * @param dst       to copy to.
-     * @param dstOffset of the first byte.
-     * @return its length.
-     */
+    /** Copies the key at a zero-based index in the current range to {@code dst}, and returns its length. */
     public int key(final int index, final MutableDirectBuffer dst, final int dstOffset) {
         final int guard = arena.enter();
         try {
@@ -185,12 +168,7 @@ public final class ChangedRanges {
         }
     }
 
-    /**
-     * Look at the value of an entry.
-     *
-     * @param index of the entry, from 0.
-     * @param view  to point at it.
-     */
+    /** Points {@code view} at the value at a zero-based index in the current range. */
     public void value(final int index, final ValueView view) {
         final int guard = arena.enter();
         try {
@@ -202,11 +180,9 @@ public final class ChangedRanges {
     }
 
     /**
-     * Writing a large value makes its first page one of the current epoch, and no page goes to another key without that: where the page is not
-     * newer than the base, the entry was the same then.
-     *
-     * @param index of the entry, from 0.
-     * @return true when the value is known to be that of the base.
+     * Returns true if the entry at a zero-based index is known to be unchanged since the base epoch. This can be determined only for a value in
+     * overflow pages. Writing such a value, or reusing its page for another key, gives its first page the current epoch, so an old first page implies
+     * an unchanged entry.
      */
     public boolean isOld(final int index) {
         final int guard = arena.enter();
@@ -220,7 +196,7 @@ public final class ChangedRanges {
         }
     }
 
-    /** Reads the page only where its birth does not decide. */
+    /** Returns true if a page was modified after the base epoch. Checks the epoch that the arena has recorded first, to avoid reading old pages. */
     private boolean isNewer(final int pageId) {
         return arena.birth(pageId) > baseEpoch && PageDescriptor.epoch(arena.address(pageId)) > baseEpoch;
     }

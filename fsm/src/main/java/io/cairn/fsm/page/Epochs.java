@@ -5,15 +5,16 @@ import java.lang.invoke.VarHandle;
 import java.util.function.IntPredicate;
 
 /**
- * The newest frozen root and the pins on it. All pins of one root share a counter, so their number has no limit.
- * <p>
- * Pinning and reclaiming meet here without a lock. Reader: (r1) read the newest root, (r2) increment its counter, (r3) read the newest root again,
- * and start over if it moved. Writer: (w1) publish a newer root, (w2) read the old root's counter, and keep its pages if that is not zero. All five
- * accesses are volatile. If r3 still finds the old root, r2 came before w1, so w2 sees the pin. A root that was replaced gets no new pin, except
- * from a pin that holds it already.
- * <p>
- * One pin of a root may be {@link Pin#narrow narrowed}. It counts as {@link #NARROWED_PIN}, so one load tells the writer that it is the only pin. It
- * gives no further pins, so a replaced root has no other reader from then on.
+ * Tracks the newest frozen root and the pins on frozen roots. All pins of a root share one counter, so there is no fixed limit on readers.
+ *
+ * <p>Pinning and page reclamation synchronize without a lock. A reader (r1) reads the newest root, (r2) increments its counter, and (r3) reads the
+ * newest root again, retrying if it has changed. The writer (w1) publishes a newer root, then (w2) reads the old root's counter and keeps its pages
+ * unless the counter is zero. All five accesses are volatile. If r3 still sees the old root, then r2 preceded w1, so w2 sees the pin. A replaced root
+ * can gain a new pin only by duplicating an existing one.
+ *
+ * <p>One pin per root may be {@linkplain Pin#narrow narrowed} to a subset of the pages. It adds {@link #NARROWED_PIN} to the counter, so that a
+ * single load tells the writer whether it is the only pin. A narrowed pin cannot be duplicated, so once it is the only pin of a replaced root, no
+ * other reader can appear.
  */
 final class Epochs {
     private static final int NARROWED_PIN = 1 << 30;
@@ -31,12 +32,12 @@ final class Epochs {
         }
     }
 
-    /** A frozen root with its pins. */
+    /** A frozen root and its pin count. */
     static final class Epoch {
         final FrozenRoot root;
-        /** The subtrees that were dropped and not yet freed at the freeze. */
+        /** The root pages of subtrees that had been dropped, but not yet freed, when this root was frozen. */
         final int[] dropped;
-        /** The list of retired pages that wait for this root's pins. Owner: {@link PageReclaimer}. */
+        /** The head of the list of retired pages that wait for this root to be unpinned. Accessed only by {@link PageReclaimer}. */
         int heldHead = PageArena.NULL_PAGE;
         int heldTail = PageArena.NULL_PAGE;
         private volatile int pins;
@@ -51,12 +52,12 @@ final class Epochs {
             return pins > 0;
         }
 
-        /** Of a root that was replaced: whether a pin may still read one of its pages. */
+        /** Returns true if a pin on this root may still read the page. Valid only after a newer root has replaced this one. */
         boolean needs(final int pageId) {
             return pins != NARROWED_PIN || narrowedTo.test(pageId);
         }
 
-        /** For a pin that is held. @return false if another one is narrowed already. */
+        /** Narrows a pin that the caller holds on this root. Returns false if another pin on this root is already narrowed. */
         synchronized boolean tryNarrow(final IntPredicate isNeeded) {
             if (pins >= NARROWED_PIN) {
                 return false;
@@ -77,11 +78,11 @@ final class Epochs {
     }
 
     /**
-     * Writer thread.
+     * Replaces the newest root. Writer thread only.
      *
-     * @param root    null for none.
-     * @param dropped see {@link Epoch#dropped}.
-     * @return the root that was replaced, if it is pinned; else null.
+     * @param root the new root, or null to leave no root available for pinning.
+     * @param dropped the value for {@link Epoch#dropped}.
+     * @return the replaced root if it is pinned, and otherwise null.
      */
     Epoch publish(final FrozenRoot root, final int[] dropped) {
         final Epoch replaced = newest;
@@ -89,7 +90,7 @@ final class Epochs {
         return replaced != null && replaced.isPinned() ? replaced : null;
     }
 
-    /** @return the newest root, pinned; null if there is none. Each further round means that a freeze happened meanwhile. */
+    /** Pins and returns the newest root, or returns null if there is none. Retries only if the writer replaces the root concurrently. */
     Epoch pinNewest() {
         for (Epoch epoch = newest; epoch != null; epoch = newest) {
             pin(epoch);
@@ -114,7 +115,7 @@ final class Epochs {
         PINS.getAndAdd(this, -1);
     }
 
-    /** @return how often a root has lost its last pin. */
+    /** Returns the number of times that a root's pin count has dropped to zero. */
     long releaseCount() {
         return releaseCount;
     }

@@ -4,7 +4,7 @@ import org.agrona.UnsafeApi;
 
 import java.util.Arrays;
 
-/** All pages in memory, each at a fixed address in an extent. */
+/** A {@link PageMemory} that keeps every page in memory, at a fixed address within a large block (an extent). */
 final class ExtentMemory implements PageMemory {
     private final ExtentSource source;
     private final long[] extents;
@@ -33,7 +33,8 @@ final class ExtentMemory implements PageMemory {
         }
         PageStateException.check((address & Math.min((1 << pageShift) - 1, 4095)) == 0, "the extent source returned an address that is not aligned");
         if (extent == 0) {
-            // Ids that are not backed lead to memory that exists: a torn read of a reader that lost its pin must not kill the process.
+            // Map all unallocated extents to the first one. A reader whose pin was released may follow an invalid page id, and that must not crash
+            // the process.
             Arrays.fill(extents, address);
         }
         extents[extent] = address;

@@ -1,23 +1,21 @@
 package io.cairn.fsm.page;
 
 /**
- * Port through which a {@link PageArena} obtains its memory: anonymous memory, a mapped scratch file, or plain direct buffers.
- * <p>
- * Owner: the thread that owns the arena. An extent stays mapped at its address until {@link #close()}, because reader threads
- * walk pages by raw address.
+ * Supplies a {@link PageArena} with large blocks of memory, called extents, such as anonymous mappings or direct buffers.
+ *
+ * <p>An extent must stay at the same address until {@link #close()}, because reader threads access pages by raw address. Owned by the thread that
+ * owns the arena.
  */
 public interface ExtentSource extends AutoCloseable {
     /**
-     * Obtain one extent.
+     * Allocates one extent of zeroed memory, aligned to the page size or to 4,096 bytes, whichever is smaller.
      *
-     * @param lengthBytes length of the extent, a multiple of the page size.
-     * @return address of zeroed memory aligned to the page size (4096 at least), or 0 when no more can be had.
+     * @param lengthBytes the extent's length, which is a multiple of the page size.
+     * @return the extent's address, or 0 if no more memory is available.
      */
     long allocate(int lengthBytes);
 
-    /**
-     * Release every extent. No page may be read afterwards.
-     */
+    /** Releases all extents. No page may be read afterwards. */
     @Override
     void close();
 }

@@ -1,13 +1,13 @@
 package io.cairn.fsm.page;
 
 /**
- * A version of all tables of an arena, as of one freeze. Immutable; readable from any thread. The pages below it never change, and are
- * kept for as long as a {@link Pin} holds it (or it is the newest).
+ * An immutable version of all tables in an arena, created by a freeze and readable from any thread. Its pages stay unchanged while it is the newest
+ * root or a {@link Pin} holds it.
  *
- * @param epoch       epoch that was frozen: every page below the root has a page epoch of at most this.
- * @param catalogRoot page id of the root of the catalog tree, or {@link PageArena#NULL_PAGE} when there is no table.
- * @param pageCount   page ids below the root are less than this (the arena's high water when it was frozen).
- * @param livePages   number of pages reachable from the root.
+ * @param epoch the epoch that was frozen; no page reachable from this root has a later epoch.
+ * @param catalogRoot the page id of the catalog tree's root, or {@link PageArena#NULL_PAGE} if no table was ever created.
+ * @param pageCount an exclusive upper bound on the reachable page ids: the arena's high-water mark at the freeze.
+ * @param livePages the number of live pages at the freeze, as {@link PageArena#livePages()} counts them.
  */
 public record FrozenRoot(long epoch, int catalogRoot, int pageCount, int livePages) {
 }

@@ -7,13 +7,13 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * One key, copied to an array that is followed by eight zero bytes, so that a head can be loaded at any prefix length without a bound
- * check. The array grows at the first long key. Owner: the tree or cursor it belongs to.
+ * Holds a copy of one key, followed by eight zero bytes, so that an eight-byte head can be loaded at any offset in the key without a bounds check.
+ * The array grows on demand for long keys. Owned by one tree or cursor.
  */
 final class KeyBuffer {
     private static final int PADDING = 16;
 
-    /** Null in a buffer that is never searched for while it holds a long key. */
+    /** The arena from which overflow chains are read when comparing long keys. Null if this buffer is never used to search for a long key. */
     final PageArena arena;
     final int shortLengthMax;
     byte[] bytes;
@@ -49,7 +49,7 @@ final class KeyBuffer {
         limit(keyLength);
     }
 
-    /** Makes room for a key, and keeps the bytes. */
+    /** Grows the array to fit a key of {@code keyLength} bytes, preserving its content. */
     void reserve(final int keyLength) {
         if (keyLength < 0 || keyLength > BTree.KEY_LENGTH_MAX) {
             throw new IllegalArgumentException("key length " + keyLength + " is not in 0.." + BTree.KEY_LENGTH_MAX);
@@ -59,21 +59,19 @@ final class KeyBuffer {
         }
     }
 
-    /** @return true for a key that does not fit into a page, and for its stored form: see {@link LongKeys}. */
+    /** Returns true if this buffer holds a key that is too long for a page, or the stored form of such a key (see {@link LongKeys}). */
     boolean isLong() {
         return length > shortLengthMax;
     }
 
-    /** Becomes the first bytes of another key. */
+    /** Sets this key to the first {@code keyLength} bytes of {@code other}. */
     void set(final KeyBuffer other, final int keyLength) {
         reserve(keyLength);
         System.arraycopy(other.bytes, 0, bytes, 0, keyLength);
         limit(keyLength);
     }
 
-    /**
-     * Set the length of what was written to the array.
-     */
+    /** Sets the key's length after its bytes have been written to the array, and zeroes the padding. */
     void limit(final int keyLength) {
         length = keyLength;
         UnsafeApi.putLong(bytes, Bytes.ARRAY_BASE + keyLength, 0L);
@@ -81,14 +79,13 @@ final class KeyBuffer {
     }
 
     /**
-     * @param prefix at most the length.
-     * @return the eight bytes behind the prefix as a big-endian number, zero-padded.
+     * Returns the eight key bytes at offset {@code prefix} as a big-endian number, padded with zeros. The offset must not exceed the key's length.
      */
     long head(final int prefix) {
         return Long.reverseBytes(UnsafeApi.getLong(bytes, Bytes.ARRAY_BASE + prefix));
     }
 
-    /** @return a hash of the first and the last eight bytes, which tells most keys of one batch apart. */
+    /** Returns a cheap hash of the key's first and last eight bytes, which is enough to distinguish most keys in a {@link LookupBatch}. */
     long hash() {
         return firstHead ^ Long.rotateLeft(UnsafeApi.getLong(bytes, Bytes.ARRAY_BASE + Math.max(0, length - Long.BYTES)), 29);
     }
@@ -97,14 +94,14 @@ final class KeyBuffer {
         return length >= prefixLength && Bytes.compare(prefixAddress, prefixLength, bytes, 0, prefixLength) == 0;
     }
 
-    /** @return the length of the longest page prefix that both keys have. It never reaches into the reference of a stored form. */
+    /**
+     * Returns the length of the longest common prefix of two keys that can serve as a page prefix. It never includes a long key's overflow reference.
+     */
     int common(final KeyBuffer other) {
         return Bytes.common(bytes, Math.min(length, shortLengthMax), other.bytes, other.length);
     }
 
-    /**
-     * Become the shortest key that is greater than the left one and not greater than the right one.
-     */
+    /** Sets this key to the shortest separator that is greater than {@code left} and less than or equal to {@code right}. */
     void separate(final KeyBuffer left, final KeyBuffer right) {
         final int separatorLength = Bytes.common(left.bytes, left.length, right.bytes, right.length) + 1;
         PageStateException.check(separatorLength <= right.length, "keys out of order at a split");

@@ -1,13 +1,19 @@
 package io.cairn.fsm.page;
 
 /**
- * Makes room in a full leaf by moving entries to a sibling, as in a B*-tree. Splits alone leave leaves 69 % full on average, and less where an entry
- * is a large part of a page. Entries are counted with the pending one at its index. Owner: the writer thread.
+ * Makes room in a full leaf by moving entries to a sibling, as in a B*-tree. With splits alone, leaves are 69 % full on average, and less with large
+ * entries. Entry positions in this class include the entry being inserted. Owned by the writer thread.
  */
 final class LeafShift {
-    /** Splits alone fill leaves of more entries well enough, unless the keys come in a pattern that leaves half-empty siblings behind. */
+    /**
+     * Splits alone fill leaves well enough if they hold more entries than this. For out-of-order inserts, such a leaf is shifted only if its sibling
+     * is nearly half empty.
+     */
     private static final int FEW_ENTRIES_MAX = 24;
-    /** A sibling that would lose more of its prefix holds another group of keys: see {@link SplitPoint}. */
+    /**
+     * The maximum number of bytes by which a shift may shorten the sibling's key prefix. A larger loss suggests that the sibling holds a different
+     * group of keys (see {@link SplitPoint}).
+     */
     private static final int PREFIX_LOSS_MAX = 5;
 
     private final PageEditor editor;
@@ -21,7 +27,7 @@ final class LeafShift {
         moved = new KeyBuffer(PageDescriptor.keyLengthMax(pageSize));
     }
 
-    /** @return how many entries to move so that both leaves are as equally full as possible; 0 if the sibling cannot take enough. */
+    /** Returns the number of entries to move to the sibling to balance the two leaves, or 0 if the sibling cannot take enough. */
     int plan(final long leaf, final long sibling, final boolean isLeftward, final int index, final KeyBuffer key, final int inlineBytes) {
         final int count = SlottedPage.count(leaf);
         if (pageSize - SlottedPage.usedLength(sibling, pageSize) < roomMin(count, index == (isLeftward ? count : 0))) {
@@ -52,12 +58,18 @@ final class LeafShift {
         return best;
     }
 
-    /** A shift costs as much as a split, so it must gain much. But keys that come in order will not return to the sibling to use its room. */
+    /**
+     * Returns the free bytes that a sibling needs for a shift to be worthwhile, given that a shift costs as much as a split. The threshold is lower
+     * for sequential inserts, which would otherwise never use the sibling's free space.
+     */
     private int roomMin(final int count, final boolean isInOrder) {
         return pageSize / 32 * (isInOrder ? 6 : count <= FEW_ENTRIES_MAX ? 12 : 15);
     }
 
-    /** Carries out the last plan and inserts the pending entry. Both leaves are of the current epoch and stamped. */
+    /**
+     * Moves the entries that the last {@link #plan} chose, and inserts the new entry. Both leaves must be in the current epoch, and
+     * {@link PageArena#beforeChange} must have been called for them.
+     */
     void move(
         final long leaf,
         final long sibling,

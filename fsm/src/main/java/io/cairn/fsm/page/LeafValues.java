@@ -5,14 +5,17 @@ import org.agrona.UnsafeApi;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * The three forms of a value, told apart by the value field of its slot. Stateless.
+ * Decodes the three storage forms of a value in a leaf. The value field of the slot identifies the form:
+ *
  * <pre>
  *   form     field                                       inline bytes
  *   inline   length                                      the value
  *   chained  ~length                                     first page i32
  *   split    bit 31 | flags | number of inline bytes     first page i32 | bytes in pages i32 | the rest of the value
  * </pre>
- * The first bytes of a split value fill either a chain of whole pages or one half of a page, see {@link SharedPages}.
+ *
+ * <p>The leading bytes of a split value are stored either in a chain of full overflow pages or in one half of a shared page (see
+ * {@link SharedPages}).
  */
 final class LeafValues {
     static final int SPLIT = Integer.MIN_VALUE;
@@ -34,40 +37,39 @@ final class LeafValues {
         return isSplit(field) && (field & SHARED) != 0;
     }
 
-    /** @return bytes in the leaf's heap. */
+    /** Returns the number of bytes that a value occupies in the leaf's heap. */
     static int inlineLength(final int field) {
         return field >= 0 ? field : isSplit(field) ? field & INLINE_MASK : Integer.BYTES;
     }
 
-    /** @return bytes of the whole value whose inline bytes are at an address. */
+    /** Returns the total length of a value, given its slot's value field and the address of its inline bytes. */
     static int length(final int field, final long address) {
         return field >= 0 ? field : pagedLength(field, address) + restLength(field);
     }
 
-    /** @return the first page of a value that is not inline. */
+    /** Returns the id of the first overflow page of a chained or split value. */
     static int firstPage(final long address) {
         return UnsafeApi.getInt(address);
     }
 
-    /** @return bytes that a value that is not inline has in pages of its own. */
+    /** Returns the number of bytes that a chained or split value stores in overflow pages. */
     static int pagedLength(final int field, final long address) {
         return isSplit(field) ? UnsafeApi.getInt(address + Integer.BYTES) : ~field;
     }
 
-    /** @return bytes of the first page's content that come before a value that is not inline. */
+    /** Returns the offset of a value within the payload of its first overflow page. It is nonzero only for the second half of a shared page. */
     static int pagedOffset(final int field, final int pageSize) {
         return isSplit(field) && (field & SECOND_HALF) != 0 ? SharedPages.halfLength(pageSize) : 0;
     }
 
-    /** @return bytes at the end of a value that is not inline which are in the leaf. */
+    /** Returns the number of trailing bytes that a split value stores in the leaf, or 0 for the other forms. */
     static int restLength(final int field) {
         return isSplit(field) ? (field & INLINE_MASK) - SPLIT_HEADER_LENGTH : 0;
     }
 
     /**
-     * For walks that must reach each page once.
-     *
-     * @return the first page of a slot's value; {@link PageArena#NULL_PAGE} if it has none, or shares it with an earlier slot.
+     * Returns the first overflow page of a slot's value. Returns {@link PageArena#NULL_PAGE} if the value is inline or an earlier slot shares the
+     * page, so that traversals visit each page only once.
      */
     static int ownedPage(final long leaf, final int index) {
         final long slot = SlottedPage.slot(leaf, index);
@@ -80,9 +82,8 @@ final class LeafValues {
     }
 
     /**
-     * Retires the pages of a run of slots that is about to be removed.
-     *
-     * @return true if one of the values was in a shared page.
+     * Retires the overflow pages of the values in a range of slots that is about to be removed. Returns true if any of those values used a shared
+     * page.
      */
     static boolean retire(final PageArena arena, final long leaf, final int from, final int to) {
         boolean hasShared = false;
@@ -102,9 +103,9 @@ final class LeafValues {
     }
 
     /**
-     * Copies a part of a value that is not inline.
+     * Copies {@code length} bytes of a chained or split value, starting at offset {@code from}.
      *
-     * @return bytes copied: all that were asked for, unless the reader lost its pin.
+     * @return the number of bytes copied, which is less than requested only if the reader's pin was released concurrently.
      */
     static int read(final PageArena arena, final int field, final long address, final int from, final Object base, final long to, final int length) {
         final int paged = pagedLength(field, address);

@@ -1,25 +1,18 @@
 package io.cairn.fsm.page;
 
-/**
- * Set of page ids below a bound, as a bitmap.
- */
+/** A set of page ids, stored as a bitmap of fixed size. */
 public final class LivePages {
     private final long[] words;
     private final int pageCount;
     private int count;
 
-    /**
-     * @param pageCount ids are less than this.
-     */
+    /** Creates an empty set for page ids from 0 (inclusive) to {@code pageCount} (exclusive). */
     public LivePages(final int pageCount) {
         this.pageCount = pageCount;
         words = new long[(pageCount + 63) >>> 6];
     }
 
-    /**
-     * @param pageId from 0, less than the page count.
-     * @return false when it was in the set already.
-     */
+    /** Adds a page id, which must be less than {@link #pageCount()}. Returns false if the id was already in the set. */
     public boolean add(final int pageId) {
         final long bit = 1L << pageId;
         if ((words[pageId >>> 6] & bit) != 0) {
@@ -30,25 +23,17 @@ public final class LivePages {
         return true;
     }
 
-    /**
-     * @param pageId from 0, less than the page count.
-     * @return true when it is in the set.
-     */
+    /** Returns true if the set contains a page id, which must be less than {@link #pageCount()}. */
     public boolean contains(final int pageId) {
         return (words[pageId >>> 6] & 1L << pageId) != 0;
     }
 
-    /** @return number of ids in the set. */
+    /** Returns the number of page ids in the set. */
     public int count() {
         return count;
     }
 
-    /**
-     * Adds 64 ids at once.
-     *
-     * @param word the first of them, divided by 64.
-     * @param bits bit {@code n} stands for the id {@code 64 * word + n}.
-     */
+    /** Adds up to 64 page ids at once. Bit {@code n} of {@code bits} represents the id {@code 64 * word + n}. */
     public void addWord(final int word, final long bits) {
         count += Long.bitCount(bits & ~words[word]);
         words[word] |= bits;
@@ -58,7 +43,7 @@ public final class LivePages {
         return words[word];
     }
 
-    /** @return the bound. */
+    /** Returns the exclusive upper bound on the page ids in this set. */
     public int pageCount() {
         return pageCount;
     }

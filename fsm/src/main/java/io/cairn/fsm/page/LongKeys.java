@@ -6,12 +6,15 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
 
 /**
- * Keys and separators that are longer than {@link PageDescriptor#keyLengthMax(int)}. A page holds such a key in its <i>stored form</i>:
+ * Handles keys and separators that are longer than {@link PageDescriptor#keyLengthMax(int)}. A page holds such a key in its <i>stored form</i>, which
+ * refers to an overflow chain with the remaining bytes:
+ *
  * <pre>
  *   | the first keyLengthMax bytes | first page of a chain i32 | bytes in the chain i32 |
  * </pre>
- * The length of the stored form tells it from a short key. It sorts against every short key as the whole key does, so searches for short keys and all
- * code that moves entries need not know about it. The chain belongs to the slot. Stateless.
+ *
+ * <p>A stored form is recognized by its length, which exceeds that of any short key. It compares with every short key exactly as the full key does,
+ * so searching for short keys and moving entries need no special handling. Each chain is owned by one slot.
  */
 final class LongKeys {
     static final int REFERENCE_LENGTH = 2 * Integer.BYTES;
@@ -19,7 +22,7 @@ final class LongKeys {
     private LongKeys() {
     }
 
-    /** Turns a key into its stored form, and writes the chain of a long one. */
+    /** Converts a long key to its stored form in place, writing its excess bytes to a new overflow chain. A short key is left unchanged. */
     static void store(final PageArena arena, final KeyBuffer key) {
         if (key.isLong()) {
             PageFormat.upgrade(arena);
@@ -31,7 +34,7 @@ final class LongKeys {
         }
     }
 
-    /** Copies the whole key of a slot. */
+    /** Copies a slot's full key, including any bytes in an overflow chain. */
     static void copyKey(final PageArena arena, final long page, final int index, final KeyBuffer key) {
         SlottedPage.copyKey(page, index, key);
         if (key.isLong()) {
@@ -42,25 +45,28 @@ final class LongKeys {
         }
     }
 
-    /** @return the length of the whole key of a slot. */
+    /** Returns the length of a slot's full key, including any bytes in an overflow chain. */
     static int keyLength(final long page, final int index, final int shortLengthMax) {
         final int length = SlottedPage.keyLength(page, index);
         return length <= shortLengthMax ? length : shortLengthMax + excessLength(reference(page, index));
     }
 
-    /** @return the first page of the chain of a slot's key; {@link PageArena#NULL_PAGE} for a short key. */
+    /** Returns the first page of the overflow chain of a slot's key, or {@link PageArena#NULL_PAGE} for a short key. */
     static int chain(final long page, final int index, final int pageSize) {
         return SlottedPage.keyLength(page, index) > PageDescriptor.keyLengthMax(pageSize) ? (int)reference(page, index) : NULL_PAGE;
     }
 
-    /** Retires the chains of the keys in a run of slots. */
+    /** Retires the overflow chains of any long keys in a range of slots. */
     static void retire(final PageArena arena, final long page, final int from, final int to) {
         for (int i = from; i < to; i++) {
             OverflowPages.retire(arena, chain(page, i, arena.pageSize()));
         }
     }
 
-    /** @return the last eight bytes of a stored form. After a long prefix they begin in the slot's head. */
+    /**
+     * Returns a long key's overflow reference: the last eight bytes of its stored form. If the page prefix is long, some of those bytes are in the
+     * slot's head.
+     */
     static long reference(final long page, final int index) {
         final long slot = SlottedPage.slot(page, index);
         final int tail = SlottedPage.tailLength(SlottedPage.suffixLength(slot));
@@ -79,7 +85,7 @@ final class LongKeys {
         return (int)(reference >>> Integer.SIZE);
     }
 
-    /** Binary search for a long key that has the page's prefix. @return as {@link SlottedPage#search}. */
+    /** Binary-searches a page for a long key that starts with the page's prefix. Returns the same result as {@link SlottedPage#search}. */
     static int search(final long page, final int first, final KeyBuffer key) {
         int low = first;
         int high = SlottedPage.count(page) - 1;
@@ -97,7 +103,7 @@ final class LongKeys {
         return ~low;
     }
 
-    /** Reads the slot's chain only if all bytes before it are equal. */
+    /** Compares a slot's key with a long key. Reads the slot's overflow chain only if the bytes stored in the page are equal. */
     private static int compare(final long page, final int index, final KeyBuffer key) {
         final long slot = SlottedPage.slot(page, index);
         final int prefix = SlottedPage.prefixLength(page);
@@ -121,7 +127,7 @@ final class LongKeys {
             final long page = key.arena.address(pageId);
             final int piece = PageDescriptor.overflowLength(page);
             final int order = Bytes.compare(page + HEADER_LENGTH, piece, key.bytes, position, Math.min(piece, key.length - position));
-            // No piece is empty, unless the reader lost its pin and the memory has gone back.
+            // A valid overflow page is never empty. An empty one means that the reader's pin was released and the memory was freed, so stop.
             if (order != 0 || piece <= 0) {
                 return order;
             }

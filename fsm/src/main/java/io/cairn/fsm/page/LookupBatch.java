@@ -7,27 +7,27 @@ import org.agrona.UnsafeApi;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * Prefetches what the next few operations of a state's trees will look at. One descent of a large tree waits for memory at each level, one time
- * after the other. A batch descends level by level with all its keys, so that their cache misses overlap (group prefetching: Chen, Ailamaki,
- * Gibbons and Mowry, ICDE 2004).
- * <p>
- * It remembers the slots that each descent took, as a hint for the put that follows. The tree checks the hint, so the operations have the same
- * effects with and without a batch. Nothing is allocated. One thread: the writer, or whoever reads the pinned trees.
+ * Prefetches the pages that the next few tree operations will access. A single descent of a large tree incurs one dependent cache miss per level. A
+ * batch descends with all its keys one level at a time, so that their misses overlap (group prefetching: Chen, Ailamaki, Gibbons and Mowry, ICDE
+ * 2004).
+ *
+ * <p>The batch remembers the slots that each descent followed (its route), as a hint for the subsequent operation. The tree verifies the hint, so
+ * prefetching never affects results. Does not allocate. Used by one thread: the writer, or a reader of pinned trees.
  */
 public final class LookupBatch {
-    /** Keys of a batch. */
+    /** The maximum number of keys that one batch prefetches into the CPU cache. */
     public static final int CAPACITY = 16;
 
-    /** A route is the slot taken at each level, the leaf's in the lowest bits. */
+    /** The bits per tree level in a route. A route packs the slot index taken at each level into a long, with the leaf's slot in the lowest bits. */
     static final int ROUTE_BITS = 12;
     static final int ROUTE_LEVELS = 5;
     static final long NO_ROUTE = -1;
 
-    /** A state that fits a core's own cache is not waited for. */
+    /** Prefetching is skipped for a state smaller than this many bytes, which fits in a core's private cache. */
     private static final long STATE_LENGTH_MIN = 512 * 1024;
 
     private static final int LINE_LENGTH = 64;
-    /** Bytes of an entry that are loaded: the end of a usual key, and a usual value. */
+    /** The number of bytes prefetched per leaf entry, enough for the tail of a typical key and a typical value. */
     private static final int ENTRY_LENGTH = 2 * LINE_LENGTH;
     private static final Outlined<LookupBatch> DESCEND = LookupBatch::descend;
     private static final Outlined<LookupBatch> TOUCH = (batch, unused) -> batch.touch();
@@ -38,32 +38,30 @@ public final class LookupBatch {
     private final int livePagesMin;
     private final KeyBuffer[] keys = new KeyBuffer[CAPACITY + 1];
     private final TreeRoot[] roots = new TreeRoot[CAPACITY + 1];
-    /** {@link PageArena#NULL_PAGE} for a key of an empty tree. */
+    /** The page that each key's descent has reached, or {@link PageArena#NULL_PAGE} if its tree is empty. */
     private final int[] pageIds = new int[CAPACITY + 1];
-    /** Valid inside a guard; 0 for a leaf that is on disk. */
+    /** The address of each key's page, or 0 for a leaf that is not in memory. Valid only while a guard is held. */
     private final long[] pages = new long[CAPACITY + 1];
     private final int[] levels = new int[CAPACITY + 1];
     private final long[] routes = new long[CAPACITY + 1];
     private final BranchSearches searches;
     private final int[] searchNumbers = new int[CAPACITY + 1];
-    /** 0 unless the key is that of a put. */
+    /** The length of the new value for each key that was added as a put, and 0 for other keys. */
     private final int[] valueLengths = new int[CAPACITY + 1];
-    /** The ids, and then the addresses, of the pages beside the leaves that a put will overfill or leave sparse. */
+    /** The siblings of the leaves that a put will overfill or make sparse. Holds their page ids first, which are then replaced by their addresses. */
     private final long[] siblings = new long[2 * CAPACITY];
     private final int[] parentIds = new int[CAPACITY + 1];
     private final long[] hashes = new long[CAPACITY];
     private int count;
-    /** The keys from the first to before the second have routes that were not asked for yet. */
+    /** The routes from {@code nextRoute} (inclusive) to {@code routeCount} (exclusive) have not been consumed yet. */
     private int nextRoute;
     private int routeCount;
-    /** A leaf of this batch is on disk, so more keys are worth looking at. */
+    /** True if a leaf of this batch has to be read from disk. Keys beyond the capacity are then still accepted, to start their disk reads early. */
     private boolean isReading;
     private boolean isScattered;
     private long touched;
 
-    /**
-     * @param arena of the trees.
-     */
+    /** Creates a batch for trees in the given arena. */
     public LookupBatch(final PageArena arena) {
         this(arena, (int)(STATE_LENGTH_MIN / arena.pageSize()));
     }
@@ -79,31 +77,22 @@ public final class LookupBatch {
         }
     }
 
-    /** @return true when another key would be ignored: the batch is full, or the state so small that nothing is gained. */
+    /** Returns true if further keys would be ignored, because the batch is full or the state is too small to benefit from prefetching. */
     public boolean isFull() {
         return count == CAPACITY && !isReading || !touching || arena.livePages() < livePagesMin;
     }
 
     /**
-     * A key that will be looked for. A long one is ignored, as is everything beyond the capacity.
-     *
-     * @param tree      of this arena.
-     * @param keyBuffer that holds the key.
-     * @param keyOffset of the key.
-     * @param keyLength of the key.
+     * Adds a key that is about to be looked up in a live tree of this arena. The key is ignored if it is too long to fit in a page, or if
+     * {@link #isFull()} is true.
      */
     public void add(final BTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
         addPut(tree, keyBuffer, keyOffset, keyLength, 0);
     }
 
     /**
-     * The same for a put, which may also need the siblings of its leaf.
-     *
-     * @param tree        of this arena.
-     * @param keyBuffer   that holds the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   of the key.
-     * @param valueLength of the new value.
+     * Adds a key that is about to be put into a live tree of this arena. The leaf's siblings are prefetched too if a value of {@code valueLength}
+     * bytes is likely to cause a split or merge.
      */
     public void addPut(final BTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength, final int valueLength) {
         valueLengths[count] = valueLength;
@@ -113,14 +102,7 @@ public final class LookupBatch {
         add(tree.root(), keyBuffer, keyOffset, keyLength);
     }
 
-    /**
-     * The same for a pinned tree, whose pages stay as they are.
-     *
-     * @param tree      of this arena.
-     * @param keyBuffer that holds the key.
-     * @param keyOffset of the key.
-     * @param keyLength of the key.
-     */
+    /** Adds a key that is about to be looked up in a pinned tree of this arena. */
     public void add(final ReadTree tree, final DirectBuffer keyBuffer, final int keyOffset, final int keyLength) {
         valueLengths[count] = 0;
         add(tree.root(), keyBuffer, keyOffset, keyLength);
@@ -142,7 +124,7 @@ public final class LookupBatch {
         }
     }
 
-    /** Load what the keys added since the last time need. */
+    /** Prefetches the leaves and entries of the keys added since the previous call, and starts a new batch. */
     public void load() {
         if (count < CAPACITY) {
             Outlined.call(DESCEND, this, 0);
@@ -154,19 +136,22 @@ public final class LookupBatch {
         isReading = false;
     }
 
-    /** @return false if most keys of the last load were in the leaf of the key before them, so that loading gained nothing. */
+    /** Returns false if most keys in the last {@link #load()} were in the same leaf as the preceding key, so that prefetching gained nothing. */
     public boolean isScattered() {
         return isScattered;
     }
 
-    /** @return the route of a key of the last load, or {@link #NO_ROUTE}. Keys are asked for in the order of their adding, and may be skipped. */
+    /**
+     * Consumes and returns the route of a key from the last {@link #load()}, or returns {@link #NO_ROUTE}. Keys must be requested in the order in
+     * which they were added, but may be skipped.
+     */
     long takeRoute(final KeyBuffer key) {
         final long route = peekRoute(key);
         nextRoute += route == NO_ROUTE ? 0 : 1;
         return route;
     }
 
-    /** As {@link #takeRoute}, but leaves the route for a put of the same key. */
+    /** Like {@link #takeRoute}, but keeps the route available for a subsequent put of the same key. */
     long peekRoute(final KeyBuffer key) {
         final long hash = key.hash();
         for (int i = nextRoute; i < routeCount; i++) {
@@ -182,7 +167,10 @@ public final class LookupBatch {
         return (int)(route >>> level * ROUTE_BITS) & (1 << ROUTE_BITS) - 1;
     }
 
-    /** Finds the leaves of all keys, or of the one beyond the capacity, and has those on disk read ahead. */
+    /**
+     * Finds the leaves for all keys in the batch, or for the single extra key if {@code from} is {@link #CAPACITY}. Starts asynchronous reads of the
+     * leaves that are not in memory.
+     */
     private long descend(final int from) {
         final int to = from == CAPACITY ? CAPACITY + 1 : count;
         final int guard = arena.enter();
@@ -232,7 +220,7 @@ public final class LookupBatch {
         }
     }
 
-    /** Unlike the levels above it, the last level of branches does not stay in the processor's cache. */
+    /** Searches the lowest branch level for all keys in lockstep. Unlike the upper levels, this level is too large to stay in the CPU cache. */
     private void chooseLeaves(final int from, final int to) {
         long sum = 0;
         for (int i = from; i < to; i++) {
@@ -274,7 +262,10 @@ public final class LookupBatch {
         }
     }
 
-    /** Each loop is short and has no branch that depends on what it loads, so that the processor runs ahead through it. */
+    /**
+     * Prefetches the header and slots of each leaf. The loops are short and do not branch on the loaded data, so the CPU can overlap their cache
+     * misses.
+     */
     private void touchLeaves() {
         int moves = 0;
         for (int i = 0; i < count; i++) {
@@ -292,7 +283,10 @@ public final class LookupBatch {
         touched = sum;
     }
 
-    /** Assumes that the put replaces a value. @return the new number of siblings. */
+    /**
+     * Adds a leaf's siblings to the prefetch list if the put would overfill the leaf or make it sparse, assuming that it replaces an existing value.
+     * Returns the new length of the list.
+     */
     private int addSiblings(final int key, final int index, final int siblingCount) {
         final int growth = valueLengths[key] - LeafValues.inlineLength(SlottedPage.value(SlottedPage.slot(pages[key], index)));
         final int usedLength = SlottedPage.usedLength(pages[key], pageSize) + growth;

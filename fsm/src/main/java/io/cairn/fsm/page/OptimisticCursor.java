@@ -7,7 +7,7 @@ import static io.cairn.fsm.page.OptimisticTree.ABSENT;
 import static io.cairn.fsm.page.OptimisticTree.CONFLICT;
 import static io.cairn.fsm.page.OptimisticTree.SEARCH_CONFLICT;
 
-/** Walks the entries of an {@link OptimisticTree} at one version, in one direction. One thread. */
+/** Iterates in one direction over the entries of an {@link OptimisticTree} at a fixed version. Not thread-safe. */
 public final class OptimisticCursor {
     private final OptimisticTree tree;
     private final long version;
@@ -18,11 +18,7 @@ public final class OptimisticCursor {
     private int depth;
     private boolean hasEnteredLeaf;
 
-    /**
-     * @param tree      to walk.
-     * @param version   to read at.
-     * @param isReverse true for descending keys.
-     */
+    /** Creates a cursor that reads a tree as of {@code version}, in descending key order if {@code isReverse} is true. */
     public OptimisticCursor(final OptimisticTree tree, final long version, final boolean isReverse) {
         this.tree = tree;
         this.version = version;
@@ -30,10 +26,10 @@ public final class OptimisticCursor {
     }
 
     /**
-     * Goes to the first key that is at least the given one; in reverse, to the last key that is less.
+     * Moves to the first key that is greater than or equal to {@code key}. A reverse cursor moves to the last key that is less than {@code key}.
      *
-     * @param key null for the first key of the walk.
-     * @return the entry, {@link OptimisticTree#ABSENT} or {@link OptimisticTree#CONFLICT}.
+     * @param key the key to seek, or null to start at the first entry in the cursor's direction.
+     * @return the entry, {@link OptimisticTree#ABSENT} if there is none, or {@link OptimisticTree#CONFLICT}.
      */
     public long seek(final byte[] key) {
         depth = -1;
@@ -41,7 +37,10 @@ public final class OptimisticCursor {
         return descend(tree.root(version), key);
     }
 
-    /** @return the entry after the last one returned, {@link OptimisticTree#ABSENT} or {@link OptimisticTree#CONFLICT}. */
+    /**
+     * Advances and returns the next entry, {@link OptimisticTree#ABSENT} at the end of the tree, or {@link OptimisticTree#CONFLICT} after a
+     * concurrent write.
+     */
     public long next() {
         if (advance()) {
             return OptimisticTree.entry(pageIds[depth], indexes[depth]);
@@ -94,9 +93,10 @@ public final class OptimisticCursor {
     }
 
     /**
-     * Loads the entries of this leaf and the slots of the next one, so that their cache misses overlap.
+     * Prefetches the entries of this leaf and the slots of the next leaf, so that their cache misses overlap.
      *
-     * @param isWhole true to load all bytes of the entries, and not only where each begins: a walk that goes beyond one leaf will probably copy them.
+     * @param isWhole true to load all bytes of each entry rather than only its first cache line. A scan that spans several leaves will probably copy
+     *     them all.
      */
     private void prefetch(final long page, final int count, final boolean isWhole) {
         long loaded = 0;

@@ -10,23 +10,24 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
 
 /**
- * Reads a live tree from any number of threads while the writer changes it. Each method takes a version from {@link PageVersions#published()} and
- * either answers as of that version or reports a conflict.
- * <p>
- * A page id, offset or length is used only after the page it came from was validated. A reader therefore follows only the pointers of one
- * consistent tree: it cannot leave a page or run in a circle. The addresses of a closed arena stay mapped while the arena is reachable.
- * <p>
- * In an arena with a cache, the caller holds a {@link PageArena#enter() guard} around each call, of this class and of its cursor.
- * <p>
- * An <i>entry</i> is a leaf's id and a slot in one number, valid only with the version that it was found at.
+ * Lets any number of threads read a live tree while the writer modifies it. Each read takes a version from {@link PageVersions#published()}, and
+ * either returns a result as of that version or reports a conflict.
+ *
+ * <p>A page id, offset or length is used only after the page that it came from has been validated. A reader therefore follows only the pointers of
+ * one consistent tree, and can neither read outside a page nor loop forever. The memory of a closed arena stays mapped while the arena object is
+ * reachable.
+ *
+ * <p>If the arena has a page cache, the caller must hold a {@link PageArena#enter() guard} around each call to this class or its cursor.
+ *
+ * <p>An <i>entry</i> is a leaf's page id and a slot index packed into a long. It is valid only for the version at which it was found.
  */
 public final class OptimisticTree {
-    /** There is no such entry. */
+    /** The result of a read if the entry does not exist. */
     public static final int ABSENT = NULL_PAGE;
-    /** The writer changed something that was read: start again at a newer version. */
+    /** The result of a read if the writer modified a page that it accessed. Retry at a newer version. */
     public static final int CONFLICT = -2;
 
-    /** What {@link #search} answers instead of {@link #CONFLICT}, which could be an insertion point. */
+    /** The conflict result of {@link #search}, which cannot use {@link #CONFLICT} because that is also a valid encoded insertion point. */
     static final int SEARCH_CONFLICT = Integer.MIN_VALUE;
 
     final PageArena arena;
@@ -45,10 +46,9 @@ public final class OptimisticTree {
     }
 
     /**
-     * Writer thread.
+     * Returns the optimistic reader of a tree, creating it if necessary. Writer thread only.
      *
-     * @param tree in an arena with {@link PageVersions}; empty, or unchanged since the published version.
-     * @return its reader.
+     * @param tree must be in an arena with {@link PageVersions}, and be empty or unchanged since the published version.
      */
     public static OptimisticTree of(final BTree tree) {
         if (tree.optimistic == null) {
@@ -57,23 +57,17 @@ public final class OptimisticTree {
         return tree.optimistic;
     }
 
-    /**
-     * @param version to read at.
-     * @param key     to look up.
-     * @return its entry, {@link #ABSENT} or {@link #CONFLICT}.
-     */
+    /** Looks up a key as of a version. Returns its entry, {@link #ABSENT} or {@link #CONFLICT}. */
     public long find(final long version, final byte[] key) {
         return find(version, key, false);
     }
 
     /**
-     * Copies a value without allocating, if the pages on the way are in memory. Only a page that is evicted at this moment is read from the disk.
+     * Copies a key's value without allocating, if all the pages needed are in memory. It reads from disk only if a page is evicted concurrently.
      *
-     * @param version to read at.
-     * @param key     to look up.
-     * @param target  takes the value; its content is undefined if the result is negative.
-     * @return the value's length, {@link #ABSENT}, or {@link #CONFLICT}, which here also stands for a page on disk, a key that is stored out of
-     *     line, and a value that exceeds the target or one overflow page.
+     * @param target receives the value; its content is undefined if the result is negative.
+     * @return the value's length, {@link #ABSENT} or {@link #CONFLICT}. {@code CONFLICT} is also returned if a page is not in memory, the key is too
+     *     long to fit in a page, or the value exceeds {@code target} or one overflow page.
      */
     public int copyIfCached(final long version, final byte[] key, final byte[] target) {
         final long entry = key.length > shortLengthMax ? CONFLICT : find(version, key, true);
@@ -116,7 +110,7 @@ public final class OptimisticTree {
                 return CONFLICT;
             }
             final long page = arena.address(pageId);
-            // The levels above these two stay in the cache.
+            // Prefetch only leaves and their parents. Higher levels stay in the CPU cache.
             if (parentLevel == 1) {
                 BoundedSearch.keep(SlottedPage.prefetch(page, pageSize));
             } else if (parentLevel == 2) {
@@ -136,12 +130,7 @@ public final class OptimisticTree {
         return pageId;
     }
 
-    /**
-     * Begins to read the leaf of a key from the disk, without waiting for it. Does nothing on a conflict.
-     *
-     * @param version to read at.
-     * @param key     that will be looked up.
-     */
+    /** Starts an asynchronous disk read of the leaf for a key, if that leaf is not in memory. Does nothing on a conflict. */
     public void prefetch(final long version, final byte[] key) {
         int pageId = root(version);
         int level = Integer.MAX_VALUE;
@@ -156,11 +145,7 @@ public final class OptimisticTree {
         }
     }
 
-    /**
-     * @param version that the entry was found at.
-     * @param entry   whose key is wanted.
-     * @return a copy of the key; null on a conflict.
-     */
+    /** Returns a copy of the key of an entry that was found at {@code version}, or null on a conflict. */
     public byte[] key(final long version, final long entry) {
         final byte[] stored = storedKey(version, entry);
         return stored == null || stored.length <= shortLengthMax ? stored : wholeKey(version, stored);
@@ -197,12 +182,10 @@ public final class OptimisticTree {
     }
 
     /**
-     * Reads a field of a value's header.
+     * Reads a header field from the value of an entry that was found at {@code version}.
      *
-     * @param version that the entry was found at.
-     * @param entry   whose value is read.
-     * @param offset  of the field, which must lie in the value's first piece.
-     * @param isLong  true for a little-endian long that is not negative, false for an unsigned byte.
+     * @param offset the field's offset in the value. For a value in overflow pages, the field must lie in the first page.
+     * @param isLong true to read a non-negative little-endian long, false to read an unsigned byte.
      * @return the field, or {@link #CONFLICT}.
      */
     public long valueField(final long version, final long entry, final int offset, final boolean isLong) {
@@ -230,10 +213,7 @@ public final class OptimisticTree {
     }
 
     /**
-     * @param version that the entry was found at.
-     * @param entry   whose value is wanted.
-     * @param skip    bytes to leave out at the start.
-     * @return a copy of the rest of the value; null on a conflict.
+     * Returns a copy of the value of an entry that was found at {@code version}, without its first {@code skip} bytes. Returns null on a conflict.
      */
     public byte[] value(final long version, final long entry, final int skip) {
         final int pageId = pageId(entry);
@@ -267,7 +247,10 @@ public final class OptimisticTree {
         return isUnchanged(leafId, version) && (restAt == 0 || copyChain(version, chain, start, value, 0, restAt)) ? value : null;
     }
 
-    /** Fills a part of an array from a chain whose first byte belongs at {@code start}. @return false on a conflict. */
+    /**
+     * Fills {@code target} between {@code from} and {@code to} from an overflow chain whose first byte corresponds to index {@code start}. Returns
+     * false on a conflict.
+     */
     private boolean copyChain(final long version, final int firstPageId, final int start, final byte[] target, final int from, final int to) {
         int pageId = firstPageId;
         int position = start;
@@ -292,12 +275,15 @@ public final class OptimisticTree {
         return true;
     }
 
-    /** @return as {@link BoundedSearch#search}, or {@link #SEARCH_CONFLICT}. */
+    /** Searches a page for a key. Returns the same result as {@link BoundedSearch#search}, or {@link #SEARCH_CONFLICT}. */
     int search(final long version, final int pageId, final long page, final int first, final byte[] key) {
         return key.length <= shortLengthMax ? BoundedSearch.search(page, pageSize, first, key) : searchLong(version, pageId, first, key);
     }
 
-    /** Compares validated copies, because a tie between long keys is decided in other pages. */
+    /**
+     * Searches a page for a long key. Compares validated copies of the stored keys, because resolving a tie means following a reference to overflow
+     * pages.
+     */
     private int searchLong(final long version, final int pageId, final int first, final byte[] key) {
         int low = first;
         int high = BoundedSearch.count(arena.address(pageId), pageSize) - 1;
@@ -322,24 +308,24 @@ public final class OptimisticTree {
         return ~low;
     }
 
-    /** @return the arena of the tree, for its guards. */
+    /** Returns the tree's arena, from which readers obtain their {@linkplain PageArena#enter() guards}. */
     public PageArena arena() {
         return arena;
     }
 
-    /** Writer thread. The stamp is stored first and loaded last, as for a page. */
+    /** Publishes a new root page id. As for a page, the writer stores the version stamp first and readers load it last. Writer thread only. */
     void onRootMoved(final int pageId) {
         rootVersion = versions.pending();
         rootPageId = pageId;
     }
 
-    /** @return the root's id, {@link #ABSENT} for an empty tree, or {@link #CONFLICT}. */
+    /** Returns the root page id as of a version, {@link #ABSENT} if the tree is empty, or {@link #CONFLICT}. */
     int root(final long version) {
         final int pageId = rootPageId;
         return rootVersion <= version ? pageId : CONFLICT;
     }
 
-    /** @return the child's id, or {@link #CONFLICT}. */
+    /** Returns the page id of a branch's child, or {@link #CONFLICT} if the branch was modified after {@code version}. */
     int child(final long version, final int pageId, final int index) {
         final int childId = SlottedPage.child(arena.address(pageId), index);
         return isUnchanged(pageId, version) ? childId : CONFLICT;

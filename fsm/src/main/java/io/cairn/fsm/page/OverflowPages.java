@@ -9,8 +9,8 @@ import static io.cairn.fsm.page.PageDescriptor.OVERFLOW_NEXT_OFFSET;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_OVERFLOW;
 
 /**
- * Large values and the ends of long keys as chains of pages, each chain written once, in one epoch, from its last page to its first, so that
- * a page is complete when it is linked. Stateless.
+ * Stores large values and the excess bytes of long keys in linked chains of overflow pages. A chain is written once, within one epoch. It is written
+ * from its last page to its first, so each page is complete before it is linked.
  */
 final class OverflowPages {
     private OverflowPages() {
@@ -25,9 +25,7 @@ final class OverflowPages {
         return ((long)valueLength + piece - 1) / piece;
     }
 
-    /**
-     * @return the first page of a new chain.
-     */
+    /** Writes bytes to a new overflow chain and returns the id of its first page. */
     static int write(final PageArena arena, final Object base, final long address, final int length) {
         final int piece = pieceLengthMax(arena.pageSize());
         int next = NULL_PAGE;
@@ -43,7 +41,7 @@ final class OverflowPages {
         return next;
     }
 
-    /** @return a new page, whose content the caller fills in. */
+    /** Allocates an overflow page and returns its id. The caller writes the payload. */
     static int allocate(final PageArena arena, final int length, final int next) {
         final int pageId = arena.allocate(TYPE_OVERFLOW, 0);
         final long page = arena.address(pageId);
@@ -52,7 +50,7 @@ final class OverflowPages {
         return pageId;
     }
 
-    /** Retire a chain; nothing for {@link PageArena#NULL_PAGE}. */
+    /** Retires all pages of a chain. Does nothing for {@link PageArena#NULL_PAGE}. */
     static void retire(final PageArena arena, final int firstPageId) {
         int pageId = firstPageId;
         while (pageId != NULL_PAGE) {
@@ -62,11 +60,7 @@ final class OverflowPages {
         }
     }
 
-    /**
-     * Copy a part of a value out.
-     *
-     * @return bytes copied.
-     */
+    /** Copies up to {@code length} bytes from a chain, starting at offset {@code from}, and returns the number of bytes copied. */
     static int read(
         final PageArena arena,
         final int firstPageId,
@@ -81,7 +75,7 @@ final class OverflowPages {
             final long page = arena.address(pageId);
             final int pieceLength = PageDescriptor.overflowLength(page);
             if (pieceLength <= 0) {
-                // No piece is empty: the reader lost its pin, and the memory has gone back.
+                // A valid overflow page is never empty. An empty one means that the reader's pin was released and the memory was freed.
                 break;
             }
             if (skip >= pieceLength) {

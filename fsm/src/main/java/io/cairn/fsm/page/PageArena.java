@@ -9,16 +9,18 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
 /**
- * Pages of one fixed size in a {@link PageMemory}, addressed by 32-bit ids from 0, with free list, epochs and reclamation.
- * <p>
- * A page of the current epoch is changed in place; an older one belongs to a frozen root, is copied before it is changed, and retired.
- * Owner: one writer thread (the Applier). Readers on other threads use {@link #address(int)} for pages below a root that they pin.
- * Errors: {@link PageStateException} when a page is needed and none can be had, which is fatal; ask {@link #availablePages()} before.
+ * Allocates and reclaims fixed-size pages, which are stored in a {@link PageMemory} and identified by 32-bit ids starting at 0.
+ *
+ * <p>Each freeze of the state starts a new epoch. A page of the current epoch is modified in place. An older page may belong to a frozen root, so it
+ * is copied on write, and the original is retired until no reader can reach it.
+ *
+ * <p>Owned by one writer thread, the Applier. Other threads may call {@link #address(int)} for the pages of a root that they have pinned. Running out
+ * of pages throws {@link PageStateException}, which is fatal, so check {@link #availablePages()} before a change.
  */
 public final class PageArena implements AutoCloseable {
-    /** Id of no page. */
+    /** The page id that means "no page". */
     public static final int NULL_PAGE = -1;
-    /** Default number of pages in an extent: 16 MiB of 4 KiB pages. */
+    /** The default number of pages by which an arena grows at a time: 16 MiB with 4 KiB pages. */
     public static final int EXTENT_PAGES_DEFAULT = 4096;
 
     private static final int RECLAIM_STEPS = 4;
@@ -49,7 +51,7 @@ public final class PageArena implements AutoCloseable {
     private final PageReclaimer reclaimer;
     private final PageEditor editor;
     private final IntConsumer dropper = this::drop;
-    /** Null unless other threads read live pages. */
+    /** The version stamps for optimistic reads, or null if no other thread reads live pages. */
     private PageVersions versions;
     private long epoch = 1;
     private int backedPages;
@@ -67,21 +69,24 @@ public final class PageArena implements AutoCloseable {
     private long available;
 
     /**
-     * @param source      of memory; closed with the arena.
-     * @param pageSize    power of two from {@link PageDescriptor#PAGE_SIZE_MIN} to {@link PageDescriptor#PAGE_SIZE_MAX}.
-     * @param extentPages pages per extent, a power of two; an extent is at most 1 GiB.
-     * @param pagesMax    bound on the number of pages.
+     * Creates an empty arena that keeps all its pages in memory.
+     *
+     * @param source supplies the memory, and is closed with the arena.
+     * @param pageSize a power of two from {@link PageDescriptor#PAGE_SIZE_MIN} to {@link PageDescriptor#PAGE_SIZE_MAX}.
+     * @param extentPages the number of pages allocated at a time: a power of two, totalling at most 1 GiB.
+     * @param pagesMax the maximum number of pages.
      */
     public PageArena(final ExtentSource source, final int pageSize, final int extentPages, final int pagesMax) {
         this(pageSize, extentPages, pagesMax, () -> new ExtentMemory(source, pageSize, extentPages, pagesMax));
     }
 
     /**
-     * @param memory      of the pages, made for this page size and extent; closed with the arena.
-     * @param pageSize    power of two from {@link PageDescriptor#PAGE_SIZE_MIN} to {@link PageDescriptor#PAGE_SIZE_MAX}.
-     * @param extentPages page ids that are added at a time, a power of two.
-     * @param pagesMax    bound on the number of pages.
-     * @return a blank arena.
+     * Creates an empty arena over the given page storage, such as a page cache.
+     *
+     * @param memory must use the same page and extent sizes, and is closed with the arena.
+     * @param pageSize a power of two from {@link PageDescriptor#PAGE_SIZE_MIN} to {@link PageDescriptor#PAGE_SIZE_MAX}.
+     * @param extentPages the number of page ids added at a time, a power of two.
+     * @param pagesMax the maximum number of pages.
      */
     public static PageArena over(final PageMemory memory, final int pageSize, final int extentPages, final int pagesMax) {
         return new PageArena(pageSize, extentPages, pagesMax, () -> memory);
@@ -111,89 +116,91 @@ public final class PageArena implements AutoCloseable {
         publishAvailable();
     }
 
-    /** @return bytes of a page. */
+    /** Returns the page size in bytes. */
     public int pageSize() {
         return pageSize;
     }
 
-    /** @return bound on the number of pages. */
+    /** Returns the maximum number of pages in this arena. */
     public int pagesMax() {
         return pagesMax;
     }
 
-    /** @return high water: every id ever used is less than this. Owner thread. */
+    /** Returns the high-water mark: every page id ever used is less than this. Writer thread only. */
     public int pageCount() {
         return pageCount;
     }
 
-    /** @return pages that the current state is made of (and of dropped tables not yet taken apart). Owner thread. */
+    /**
+     * Returns the number of pages in the current state, including those of dropped tables and ranges that have not been freed yet. Writer thread
+     * only.
+     */
     public int livePages() {
         return livePages;
     }
 
-    /** @return true while pages of removed tables or ranges wait to be freed. Any thread. */
+    /** Returns true while pages of dropped tables or deleted ranges are waiting to be freed. May be called from any thread. */
     public boolean hasDroppedPages() {
         return droppedCount != 0;
     }
 
-    /** @return pages on the free list. Owner thread. */
+    /** Returns the number of pages on the free list. Writer thread only. */
     public int freePages() {
         return freePages;
     }
 
-    /** @return pages that are no longer live but may still be read through a frozen root. Owner thread. */
+    /** Returns the number of pages that have left the current state but may still be read through a frozen root. Writer thread only. */
     public int retiredPages() {
         return reclaimer.count();
     }
 
     /**
-     * Pages that can be taken before the bound is reached: free ones and ones never used. Retired pages are not counted: they come back
-     * after the next freeze (or {@link Tables#forgetNewest()}), unless they are pinned.
-     *
-     * @return number of pages. Any thread; a moment old.
+     * Returns the number of pages that can still be allocated: free pages plus those never used. May be called from any thread, but the value may be
+     * slightly stale. Retired pages are not counted; unless pinned, they become reusable after the next freeze or {@link Tables#forgetNewest()}.
      */
     public long availablePages() {
         return (long)AVAILABLE.getOpaque(this);
     }
 
-    /** @return current epoch: pages of it change in place. Owner thread. */
+    /** Returns the current epoch, whose pages are modified in place. Writer thread only. */
     public long epoch() {
         return epoch;
     }
 
     /**
-     * @param pageId of a page below the page count.
-     * @return address of its first byte; with a cache, valid until the enclosing {@link #enter() guard} ends.
+     * Returns the memory address of a page, whose id must be less than {@link #pageCount()}. With a page cache, the address is valid only until the
+     * enclosing {@link #enter() guard} is released.
+     *
      * @throws DamagedPageException if the page is not in memory and cannot be read.
      */
     public long address(final int pageId) {
         return memory.address(pageId);
     }
 
-    /** @return where the pages are kept. Any thread. */
+    /** Returns the storage that holds this arena's pages. May be called from any thread. */
     public PageMemory memory() {
         return memory;
     }
 
     /**
-     * Keeps addresses valid until {@link #exit(int)}. Trees and cursors do this themselves. Any thread.
-     *
-     * @return the guard.
+     * Acquires a guard that keeps page addresses valid until it is passed to {@link #exit(int)}. Trees and cursors acquire their own guards. May be
+     * called from any thread.
      */
     public int enter() {
         return evicts ? memory.enter() : 0;
     }
 
-    /**
-     * @param guard from {@link #enter()} on this thread.
-     */
+    /** Releases a guard that {@link #enter()} returned on this thread. */
     public void exit(final int guard) {
         if (evicts) {
             memory.exit(guard);
         }
     }
 
-    /** For long loops, at a point where no address is held. @return the guard that takes the place of the given one. */
+    /**
+     * Releases a guard and returns a new one, so that a long loop does not delay the reuse of cache memory. All page addresses obtained earlier
+     * become invalid.
+     */
     int renew(final int guard) {
         exit(guard);
         return enter();
@@ -203,12 +210,15 @@ public final class PageArena implements AutoCloseable {
         return evicts;
     }
 
-    /** @return 0 if the page would have to be read. */
+    /** Returns a page's address, or 0 if the page would have to be read from disk. */
     long addressIfCached(final int pageId) {
         return memory.addressIfCached(pageId);
     }
 
-    /** @return the epoch of a page, without reading it; for a page that was restored and not changed since, the epoch of the restored root. */
+    /**
+     * Returns the epoch in which a page was last written, without reading the page. For a restored page that has not been modified since, returns the
+     * epoch of the restored root.
+     */
     long birth(final int pageId) {
         return lists.birth(pageId);
     }
@@ -218,11 +228,10 @@ public final class PageArena implements AutoCloseable {
     }
 
     /**
-     * First step of a restore into a blank arena: make the ids below the page count addressable, so that page images can be copied to
-     * {@link #address(int)}. Then comes {@link Tables#restore(PageArena, FrozenRoot)}.
+     * Starts a restore into an empty arena by making all page ids below {@code imagePageCount} addressable. The caller then copies each page to its
+     * {@link #address(int)} and calls {@link Tables#restore(PageArena, FrozenRoot)}.
      *
-     * @param imagePageCount of the image.
-     * @throws PageStateException when the arena is too small; the message says what to raise.
+     * @throws PageStateException if the arena's page limit or the available memory is too small.
      */
     public void beginRestore(final int imagePageCount) {
         if (pageCount != 0 || epoch != 1) {
@@ -241,9 +250,7 @@ public final class PageArena implements AutoCloseable {
         publishAvailable();
     }
 
-    /**
-     * Takes no more pins, and gives the memory back as soon as nothing is pinned: now, or when the last view or snapshot lets go.
-     */
+    /** Rejects new pins and releases the arena's memory. If pins are still held, the memory is released when the last of them is. */
     @Override
     public void close() {
         if (versions != null) {
@@ -255,20 +262,19 @@ public final class PageArena implements AutoCloseable {
     }
 
     /**
-     * Any thread, after a full fence behind taking or letting go of a pin: either this is seen, or {@link #close()} sees the pin.
-     *
-     * @return true when the arena is closed.
+     * Returns true if the arena is closed. Any thread may call this after the full fence of acquiring or releasing a pin. Then either that thread
+     * sees the close, or {@link #close()} sees the updated pin count.
      */
     boolean isClosed() {
         return closed;
     }
 
-    /** @return pins held now. Any thread. */
+    /** Returns the number of pins currently held. May be called from any thread. */
     public int pinsHeld() {
         return epochs.pinned();
     }
 
-    /** A pin was let go after the arena was closed. Any thread. */
+    /** Releases the memory of a closed arena if no pins remain. May be called from any thread. */
     synchronized void freeIfUnpinned() {
         if (!freed && epochs.pinned() == 0) {
             freed = true;
@@ -276,7 +282,7 @@ public final class PageArena implements AutoCloseable {
         }
     }
 
-    /** Last step of a restore: the free list is every page that is not live; the root is the newest. */
+    /** Completes a restore: puts every page that is not in {@code live} on the free list, and publishes {@code root} as the newest frozen root. */
     void completeRestore(final LivePages live, final FrozenRoot root) {
         for (int word = pageCount - 1 >> 6; word >= 0; word--) {
             restorePages(word << 6, live.word(word), root.epoch());
@@ -288,7 +294,7 @@ public final class PageArena implements AutoCloseable {
         publishAvailable();
     }
 
-    /** A method of its own for each 64 pages, so that a cold JVM compiles it early. */
+    /** Marks each of 64 pages as live or free. This is a separate method so that the JIT compiles it early during startup. */
     private void restorePages(final int first, final long liveBits, final long birth) {
         for (int i = Math.min(Long.SIZE, pageCount - first) - 1; i >= 0; i--) {
             if ((liveBits >>> i & 1) != 0) {
@@ -327,7 +333,10 @@ public final class PageArena implements AutoCloseable {
         return versions;
     }
 
-    /** Must precede every change to the slots, keys or values of a page: see {@link PageVersions}. */
+    /**
+     * Stamps a page so that optimistic readers detect a concurrent write (see {@link PageVersions}). Must be called before every change to a page's
+     * slots, keys or values.
+     */
     void beforeChange(final int pageId) {
         if (versions != null) {
             versions.beforeChange(pageId);
@@ -342,9 +351,7 @@ public final class PageArena implements AutoCloseable {
         return PageDescriptor.epoch(page) == epoch;
     }
 
-    /**
-     * Take a page for the current epoch, with an empty header.
-     */
+    /** Allocates a page in the current epoch, initializes it as empty, and returns its id. */
     int allocate(final int type, final int level) {
         final int pageId = (int)Outlined.call(TAKE, this, 0);
         final long page = address(pageId);
@@ -355,7 +362,10 @@ public final class PageArena implements AutoCloseable {
         return pageId;
     }
 
-    /** Copy a page of an older epoch to one of the current epoch, and retire it. A page that no root can read keeps its id, not its address. */
+    /**
+     * Makes a page of an older epoch writable, and returns the id of the writable page. If a frozen root may still read the page, it is copied and
+     * the original is retired. Otherwise it keeps its id, but its address may change.
+     */
     int copy(final int pageId) {
         return (int)Outlined.call(COPY, this, pageId);
     }
@@ -378,7 +388,10 @@ public final class PageArena implements AutoCloseable {
         return copyId;
     }
 
-    /** Give up a live page: at once if no frozen root has it, else when none that has it can be read. */
+    /**
+     * Removes a page from the current state. A page of the current epoch is freed immediately; an older page is freed once no frozen root that
+     * contains it can be read.
+     */
     void retire(final int pageId) {
         Outlined.call(RETIRE, this, pageId);
     }
@@ -398,14 +411,14 @@ public final class PageArena implements AutoCloseable {
         return 0;
     }
 
-    /** Give up a page and all below it, little by little. */
+    /** Queues a subtree for deletion. {@link #dropStep()} retires its pages incrementally. */
     void drop(final int pageId) {
         lists.link(pageId, droppedHead);
         droppedHead = pageId;
         droppedCount++;
     }
 
-    /** @return true while there are dropped pages to take apart. */
+    /** Retires one page of a dropped subtree and queues the pages that it refers to. Returns false if no dropped pages remain. */
     boolean dropStep() {
         final int pageId = droppedHead;
         if (pageId == NULL_PAGE) {
@@ -424,7 +437,9 @@ public final class PageArena implements AutoCloseable {
         return true;
     }
 
-    /** Move retired pages that nobody can read to the free list: all of them, in as many steps as it takes. Owner thread, between changes. */
+    /**
+     * Moves all retired pages that are no longer readable to the free list, with no bound on the work. The writer thread calls this between changes.
+     */
     public void reclaimAll() {
         isBetweenChanges = true;
         freeUnreadable();
@@ -432,9 +447,10 @@ public final class PageArena implements AutoCloseable {
     }
 
     /**
-     * Frees a few dropped and retired pages, which otherwise only allocations do. Owner thread, between changes, when there is time.
+     * Frees a bounded number of dropped and retired pages, which otherwise happens only during allocations. The writer thread calls this between
+     * changes when it is idle.
      *
-     * @return the amount of work done; 0 if there is none now.
+     * @return the amount of work done, or 0 if there was nothing to do.
      */
     public int tidy() {
         if (droppedHead == NULL_PAGE && reclaimer.count() == 0) {
@@ -500,7 +516,7 @@ public final class PageArena implements AutoCloseable {
     }
 
     private void reclaimSome() {
-        // Twice as many as are taken, so that a backlog shrinks.
+        // Reclaim up to two pages per allocation, so that a backlog of retired pages shrinks.
         final int first = reclaimer.take(floor(), RECLAIM_STEPS);
         if (first != NULL_PAGE) {
             free(first);
@@ -518,7 +534,7 @@ public final class PageArena implements AutoCloseable {
 
     private void free(final int pageId) {
         if (evicts && versions != null) {
-            // A cache may drop the content of a free page, which is a change to a reader that is still on it.
+            // The page cache may discard a free page's content, so optimistic readers that are still on the page must detect a conflict.
             versions.beforeFree(pageId, isBetweenChanges);
         }
         memory.free(pageId);

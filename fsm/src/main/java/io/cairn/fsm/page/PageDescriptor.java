@@ -3,7 +3,8 @@ package io.cairn.fsm.page;
 import org.agrona.UnsafeApi;
 
 /**
- * Layout of a page, little-endian; pictures in {@code docs/formats/pages.md}. All offsets are bytes from the start of the page.
+ * The little-endian layout of a page; see also {@code docs/formats/pages.md}. Offsets are in bytes from the start of the page.
+ *
  * <pre>
  *   0                   8         12   13    14      16      18       20        22       24              32
  *   +-------------------+---------+----+-----+-------+-------+--------+---------+--------+---------------+-----------------+
@@ -13,29 +14,33 @@ import org.agrona.UnsafeApi;
  *   an overflow page has from 16: length i32 | next page id i32 (or -1) | zero i64 | value bytes
  *   slot, 16 bytes: key head u64 | heap offset u16 | key suffix length u16 | leaf: value field i32, branch: child page id i32
  * </pre>
- * The head is the first 8 bytes of the key behind the page's prefix, as a big-endian number, zero-padded. The heap holds what of the
- * key the head does not hold, then (leaf) the inline bytes of the value. {@code LeafValues} and {@code LongKeys} describe what does not fit
- * into the page. The key of a branch's slot 0 is absent: it stands for minus infinity.
+ *
+ * <p>A key's <i>head</i> is its first 8 bytes after the page's common prefix, as a big-endian number padded with zeros. The heap stores the rest of
+ * the key (its <i>tail</i>), followed in a leaf by the value's inline bytes. {@code LeafValues} and {@code LongKeys} describe values and keys that do
+ * not fit in a page. Slot 0 of a branch has no key and acts as minus infinity.
  */
 public final class PageDescriptor {
-    /** Type of a page that holds entries. */
+    /** The type of a leaf page, which holds keys and values. */
     public static final int TYPE_LEAF = 1;
-    /** Type of a page that holds separators and children. */
+    /** The type of a branch page, which holds separator keys and child page ids. */
     public static final int TYPE_BRANCH = 2;
-    /** Type of a page that holds a piece of a large value or long key, or pieces of two values. */
+    /** The type of an overflow page, which holds part of a large value or long key, or parts of two values. */
     public static final int TYPE_OVERFLOW = 3;
 
-    /** Smallest page size. */
+    /** The minimum page size in bytes. */
     public static final int PAGE_SIZE_MIN = 256;
-    /** Largest page size: heap offsets are 16 bits. */
+    /** The maximum page size in bytes, which is limited by the 16-bit heap offsets. */
     public static final int PAGE_SIZE_MAX = 32 * 1024;
-    /** Default page size. */
+    /** The default page size in bytes. */
     public static final int PAGE_SIZE_DEFAULT = 4096;
-    /** Bytes of the header. */
+    /** The length of the page header in bytes. */
     public static final int HEADER_LENGTH = 32;
-    /** Bytes of a slot. */
+    /** The length of a slot in bytes. */
     public static final int SLOT_LENGTH = 16;
-    /** Most bytes of a key that a page holds, whatever its size. {@link BTree#KEY_LENGTH_MAX} is the limit on keys. */
+    /**
+     * The maximum number of bytes of one key that a page of any size stores. Longer keys, up to {@link BTree#KEY_LENGTH_MAX}, continue in overflow
+     * pages.
+     */
     public static final int KEY_LENGTH_MAX = 1024;
 
     static final int EPOCH_OFFSET = 0;
@@ -54,58 +59,40 @@ public final class PageDescriptor {
     private PageDescriptor() {
     }
 
-    /**
-     * @param address of a page.
-     * @return epoch in which the page was last changed.
-     */
+    /** Returns the epoch in which the page at {@code address} was last modified. */
     public static long epoch(final long address) {
         return UnsafeApi.getLong(address + EPOCH_OFFSET);
     }
 
-    /**
-     * @param address of a page.
-     * @return id of the page.
-     */
+    /** Returns the id stored in the header of the page at {@code address}. */
     public static int pageId(final long address) {
         return UnsafeApi.getInt(address + PAGE_ID_OFFSET);
     }
 
-    /**
-     * @param address of a page.
-     * @return one of the types.
-     */
+    /** Returns the type of the page at {@code address}: {@link #TYPE_LEAF}, {@link #TYPE_BRANCH} or {@link #TYPE_OVERFLOW}. */
     public static int type(final long address) {
         return UnsafeApi.getByte(address + TYPE_OFFSET);
     }
 
-    /**
-     * @param address of a page.
-     * @return 0 for leaves and overflow pages, one more than its children for a branch.
-     */
+    /** Returns the tree level of the page at {@code address}: 0 for a leaf or overflow page, and for a branch one more than its children's level. */
     public static int level(final long address) {
         return UnsafeApi.getByte(address + LEVEL_OFFSET);
     }
 
-    /**
-     * @param address of a leaf or branch.
-     * @return number of slots.
-     */
+    /** Returns the number of slots in the leaf or branch at {@code address}. */
     public static int count(final long address) {
         return UnsafeApi.getShort(address + COUNT_OFFSET) & 0xFFFF;
     }
 
     /**
-     * @param pageSize of an arena.
-     * @return longest key that a page holds whole, in bytes: the longest key of format version 1.
+     * Returns the length of the longest key that fits in a page of this size without overflow pages. This is also the key length limit of format
+     * version 1.
      */
     public static int keyLengthMax(final int pageSize) {
         return Math.min(KEY_LENGTH_MAX, pageSize >> 2);
     }
 
-    /**
-     * @param pageSize of an arena.
-     * @return largest sum of key and value length that every format version keeps in a leaf.
-     */
+    /** Returns the largest combined key and value length that every format version stores inline in a leaf of this size. */
     public static int inlineLengthMax(final int pageSize) {
         return ((pageSize - HEADER_LENGTH) >> 2) - SLOT_LENGTH;
     }

@@ -31,11 +31,11 @@ import static io.cairn.fsm.page.SlottedPage.usedLength;
 import static io.cairn.fsm.page.SlottedPage.value;
 
 /**
- * Changes the slots and heap of leaves and branches of the current epoch. Owner: the writer thread; one per arena, since it holds the
- * scratch page that pages are laid out from. Long keys come and go in their stored form.
+ * Modifies the slots and heap of leaves and branches in the current epoch. Long keys are passed in their stored form (see {@link LongKeys}). Each
+ * arena has one editor, which holds the scratch page used to rebuild pages. Owned by the writer thread.
  */
 final class PageEditor {
-    /** A prefix is worth its keep from this many bytes on. */
+    /** The minimum length in bytes at which a common key prefix is worth storing separately. */
     private static final int PREFIX_LENGTH_MIN = 4;
     private static final Outlined<PageEditor> LAY_OUT = PageEditor::layOutChosen;
     private static final Outlined<PageEditor> APPEND = PageEditor::appendFrom;
@@ -47,7 +47,7 @@ final class PageEditor {
     private final long scratch;
     private final KeyBuffer firstKey;
     private final KeyBuffer lastKey;
-    /** Arguments of the outlined steps. */
+    /** This field and the next three pass arguments to the methods that are called through {@link Outlined}. */
     private long chosenPage;
     private long appendSource;
     private long appendTarget;
@@ -62,9 +62,8 @@ final class PageEditor {
     }
 
     /**
-     * Make a key ready to be placed: after it the page's prefix is one that the key has, and slot and heap bytes for it are free.
-     *
-     * @return false when the page must be split.
+     * Prepares a page for inserting a key: shortens the page prefix until the key matches it, and compacts the heap if necessary. Returns false if
+     * the entry does not fit and the page must be split.
      */
     boolean prepare(final long page, final KeyBuffer key, final int inlineBytes) {
         final int prefix = prefixLength(page);
@@ -88,9 +87,8 @@ final class PageEditor {
     }
 
     /**
-     * Insert a slot for a key, after {@link #prepare}.
-     *
-     * @return address of the inline bytes, for the caller to fill.
+     * Inserts a key at a slot index, after {@link #prepare} has made room. Returns the address at which the caller must write the value's inline
+     * bytes.
      */
     long place(final long page, final int index, final KeyBuffer key, final int value, final int inlineBytes) {
         final int prefix = prefixLength(page);
@@ -108,9 +106,8 @@ final class PageEditor {
     }
 
     /**
-     * Give a slot of a branch another key, where that takes no room.
-     *
-     * @return false when nothing was changed.
+     * Replaces a separator key in a branch in place. Returns false, without modifying the page, if the new key needs more space or lacks the page
+     * prefix.
      */
     boolean replaceKey(final long page, final int index, final KeyBuffer key) {
         final int prefix = prefixLength(page);
@@ -126,14 +123,14 @@ final class PageEditor {
         return true;
     }
 
-    /** Insert the slot of a branch that has no key. */
+    /** Inserts the first slot of an empty branch, which has a child but no key. */
     void placeFirstChild(final long page, final int child) {
         PageStateException.check(count(page) == 0, "the first child comes first");
         writeSlot(slot(page, 0), 0L, heapTop(page), 0, child);
         header(page, 1, heapTop(page), deadBytes(page));
     }
 
-    /** Remove slots. Where a branch loses slot 0, the next one loses its key: it is the first now. */
+    /** Removes {@code removed} slots, starting at {@code index}. If a branch loses slot 0, the key of its new first slot is discarded. */
     void remove(final long page, final int index, final int removed) {
         final boolean leaf = isLeaf(page);
         final int count = count(page);
@@ -159,12 +156,15 @@ final class PageEditor {
         }
     }
 
-    /** Note that heap bytes are not used any more. */
+    /** Records that {@code length} more bytes of the page's heap are unused and can be reclaimed by compaction. */
     void addDead(final long page, final int length) {
         header(page, count(page), heapTop(page), deadBytes(page) + length);
     }
 
-    /** Append slots of one page to another, whatever their prefixes; the target's prefix must be one that the keys have. */
+    /**
+     * Appends a range of entries from {@code source} to {@code target}. The pages may have different prefixes, but every appended key must start with
+     * the target's prefix.
+     */
     void append(final long source, final int from, final int to, final long target) {
         appendSource = source;
         appendTarget = target;
@@ -210,14 +210,14 @@ final class PageEditor {
         header(target, count, top, deadBytes(target));
     }
 
-    /** Keep the first slots only, with the heap compacted. */
+    /** Removes all but the first {@code count} slots and compacts the heap. */
     void truncate(final long page, final int count) {
         copyToScratch(page);
         empty(page);
         append(scratch, 0, count, page);
     }
 
-    /** Take over the prefix of another page, while empty. */
+    /** Copies the key prefix of {@code source} to an empty page. */
     void inheritPrefix(final long page, final long source) {
         PageStateException.check(count(page) == 0, "the prefix of a page with slots cannot be set");
         final int prefix = prefixLength(source);
@@ -226,9 +226,8 @@ final class PageEditor {
     }
 
     /**
-     * Lengthen the prefix to what the keys and one to come have in common, where that costs no room.
-     *
-     * @return false when there is nothing to gain.
+     * Extends the page prefix to the longest one that the page's keys share with {@code key}. Returns false, without modifying the page, if the
+     * prefix would grow too little or the page would need more space.
      */
     boolean adoptPrefix(final long page, final KeyBuffer key) {
         final int first = firstKey(page);
@@ -247,21 +246,24 @@ final class PageEditor {
         return true;
     }
 
-    /** Keep only the first bytes of the prefix. The page must have room for that, see {@link #lengthUnder}. */
+    /** Shortens the page prefix to {@code prefix} bytes. The caller must check with {@link #lengthUnder} that the entries will still fit. */
     void shortenPrefix(final long page, final int prefix) {
         if (prefix < prefixLength(page)) {
             layOut(page, prefix);
         }
     }
 
-    /** Bytes that a page would use that holds what two neighbours hold. */
+    /** Returns the number of bytes that two adjacent siblings would occupy if they were merged into one page. */
     int mergedLength(final long left, final long right, final KeyBuffer separator) {
         final int prefix = mergedPrefix(left, right, separator);
         final int separatorNeed = isLeaf(left) ? 0 : tailLength(separator.length - prefix);
         return lengthUnder(left, prefix) + lengthUnder(right, prefix) - HEADER_LENGTH - prefix + separatorNeed;
     }
 
-    /** Put all of the right page behind the left one; between branches the separator of the two comes down. */
+    /**
+     * Appends all entries of the right page to the left page. When merging branches, the parent's separator becomes the key of the right page's first
+     * child.
+     */
     void merge(final long left, final long right, final KeyBuffer separator) {
         final int prefix = mergedPrefix(left, right, separator);
         final int leftCount = count(left);
@@ -282,7 +284,7 @@ final class PageEditor {
         return worthwhile(firstKey.common(lastKey));
     }
 
-    /** Key of a slot, or the separator where the page has no such key (an empty leaf, a branch of one child). */
+    /** Copies a slot's key into {@code key}. Uses the separator instead if the slot has no key, as in an empty leaf or a branch with one child. */
     private static void boundingKey(final long page, final int index, final KeyBuffer separator, final KeyBuffer key) {
         if (index < count(page) && index >= firstKey(page)) {
             SlottedPage.copyKey(page, index, key);
@@ -291,7 +293,7 @@ final class PageEditor {
         }
     }
 
-    /** Bytes that a page would use, header included, with another prefix. */
+    /** Returns the number of bytes, including the header, that a page would occupy with a prefix of the given length. */
     int lengthUnder(final long page, final int prefix) {
         final int current = prefixLength(page);
         if (prefix == current) {
@@ -307,7 +309,7 @@ final class PageEditor {
         return length;
     }
 
-    /** Lay a page out afresh, with a prefix that all its keys have. */
+    /** Rebuilds a page with a compacted heap and a prefix of the given length, which all its keys must share. */
     private void layOut(final long page, final int prefix) {
         chosenPage = page;
         Outlined.call(LAY_OUT, this, prefix);
@@ -335,7 +337,7 @@ final class PageEditor {
         prefixAtEnd(page, prefix);
     }
 
-    /** Empty the page, whose last bytes are its prefix. */
+    /** Empties the page and records that its last {@code prefix} bytes hold its key prefix. */
     private void prefixAtEnd(final long page, final int prefix) {
         UnsafeApi.putShort(page + PREFIX_LENGTH_OFFSET, (short)prefix);
         UnsafeApi.putShort(page + PREFIX_OFFSET_OFFSET, (short)(prefix == 0 ? 0 : pageSize - prefix));
@@ -350,7 +352,7 @@ final class PageEditor {
         UnsafeApi.copyMemory(page, scratch, scratchBuffer.capacity());
     }
 
-    /** Bytes of its prefix that a page can keep when it takes a key. */
+    /** Returns the length of the prefix that a page can keep if {@code key} is inserted, or 0 if that prefix would be too short to be worthwhile. */
     static int prefixWith(final long page, final KeyBuffer key) {
         final long prefixAddress = SlottedPage.prefixAddress(page);
         final int length = Math.min(prefixLength(page), key.length);
@@ -365,7 +367,7 @@ final class PageEditor {
         return common >= PREFIX_LENGTH_MIN ? common : 0;
     }
 
-    /** Bytes of the slot and the entry of a key under a prefix. */
+    /** Returns the slot and heap bytes that an entry needs in a page with the given prefix length. */
     static int needed(final int keyLength, final int prefix, final int inlineBytes) {
         return SLOT_LENGTH + tailLength(keyLength - prefix) + inlineBytes;
     }

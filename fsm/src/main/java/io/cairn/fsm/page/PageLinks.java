@@ -4,12 +4,15 @@ import java.util.function.IntConsumer;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
-/** The pages that a page of a table refers to. */
+/** Enumerates the pages that a table's page refers to directly. */
 final class PageLinks {
     private PageLinks() {
     }
 
-    /** Gives each of them once: children, the next page of a chain, and the first pages of long keys and large values. Reads no other page. */
+    /**
+     * Passes each referenced page id to the consumer once: a branch's children, an overflow page's successor, and the first overflow pages of long
+     * keys and large values. Reads only the given page.
+     */
     static void forEach(final long page, final int pageSize, final IntConsumer consumer) {
         if (PageDescriptor.type(page) == PageDescriptor.TYPE_OVERFLOW) {
             offer(PageDescriptor.overflowNext(page), consumer);

@@ -5,8 +5,9 @@ import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 
 /**
- * What is remembered about pages beside them, so that it is known without reading them: the epochs in which a page was written and left the state,
- * and for one that is not live a link to the next page of its list. A page is on one list at a time. Owner: the writer thread. Grows by extents.
+ * Stores per-page metadata outside the pages, so that it is available without reading them. For each page it records the epoch in which the page was
+ * written (birth), the epoch in which it left the state (death), and a link for the free, retired or dropped list. A page is on at most one list at a
+ * time. The arrays grow one extent at a time. Owned by the writer thread.
  */
 final class PageLists {
     private static final long ALIVE = Long.MAX_VALUE;
@@ -15,7 +16,7 @@ final class PageLists {
     private final int extentShift;
     private final int extentMask;
     private int[][] links = new int[1][];
-    /** Birth and death of each page, side by side. */
+    /** One array per extent, which holds each page's birth epoch followed by its death epoch. */
     private volatile long[][] lifetimes = new long[1][];
 
     PageLists(final int extentShift) {
@@ -54,7 +55,7 @@ final class PageLists {
         EPOCH.setRelease(extent, 2 * (pageId & extentMask) + 1, ALIVE);
     }
 
-    /** As {@link #born}, while no other thread knows the arena. */
+    /** Like {@link #born}, but with plain stores. Used during a restore, before the arena is visible to other threads. */
     void restored(final int pageId, final long epoch) {
         final long[] extent = lifetimes[pageId >>> extentShift];
         extent[2 * (pageId & extentMask)] = epoch;
@@ -66,8 +67,11 @@ final class PageLists {
     }
 
     /**
-     * Any thread that pins the root of the epoch. Its pages keep their birth, and die later if at all. Any other page may be reused meanwhile:
-     * its new birth is stored before its new death and loaded after it, so the two never make a lifetime that includes the epoch.
+     * Returns true if a page was live when {@code epoch} was frozen. Any thread that has pinned that epoch's root may call this.
+     *
+     * <p>The pinned root's pages keep their birth epoch and can only die in a later epoch. Any other page may be reused concurrently. The writer
+     * stores its new birth before its new death, and this method loads them in the opposite order, so it never sees a lifetime that wrongly includes
+     * {@code epoch}.
      */
     boolean isAlive(final int pageId, final long epoch) {
         final long[] extent = lifetimes[pageId >>> extentShift];

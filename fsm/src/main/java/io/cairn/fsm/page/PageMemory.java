@@ -1,22 +1,24 @@
 package io.cairn.fsm.page;
 
 /**
- * Where a {@link PageArena} keeps its pages: all in memory, or in a cache over files ({@code io.cairn.snapshot.PageCache}).
- * <p>
- * A cache may take the memory of a page that it can read again, so an address is valid only between {@link #enter()} and {@link #exit(int)}. A page
- * that was claimed or modified keeps its address until a snapshot has stored it. Methods belong to the arena's writer unless they say otherwise.
+ * The storage for a {@link PageArena}'s pages: either plain memory, or a cache backed by files ({@code io.cairn.snapshot.PageCache}).
+ *
+ * <p>A cache may evict any page that it can read back from disk, so a page address is valid only inside a guard, between {@link #enter()} and
+ * {@link #exit(int)}. A page that was claimed or modified keeps its address until a snapshot has stored it. Only the arena's writer thread may call a
+ * method, unless the method states otherwise.
  */
 public interface PageMemory extends AutoCloseable {
-    /** @return true if addresses are valid only inside a guard. Any thread. */
+    /** Returns true if pages can be evicted, so that addresses are valid only inside a guard. May be called from any thread. */
     boolean evicts();
 
-    /** @return true once any thread has met a damaged page, whatever became of the exception. Any thread. */
+    /** Returns true once any thread has encountered a damaged page, even if the exception was caught. May be called from any thread. */
     default boolean isDamaged() {
         return false;
     }
 
     /**
-     * @return 0.
+     * Returns 0.
+     *
      * @deprecated the arena no longer calls this.
      */
     @Deprecated
@@ -25,7 +27,8 @@ public interface PageMemory extends AutoCloseable {
     }
 
     /**
-     * @return about the most pages that are in memory at once.
+     * Returns the approximate maximum number of pages in memory at once.
+     *
      * @deprecated the arena no longer calls this.
      */
     @Deprecated
@@ -33,129 +36,99 @@ public interface PageMemory extends AutoCloseable {
         return Integer.MAX_VALUE;
     }
 
-    /** @return true if there may be more pages than fit into memory, so that misses are to be expected. Any thread. */
+    /** Returns true if the state may be larger than the cache, so that cache misses are expected. May be called from any thread. */
     default boolean exceedsCache() {
         return false;
     }
 
     /**
-     * Makes the next extent of page ids usable.
+     * Makes the page ids of the next extent usable. Returns false if there is not enough memory.
      *
-     * @param extent its number, counted from 0.
-     * @return false if there is no memory for it.
+     * @param extent the zero-based number of the extent.
      */
     boolean addExtent(int extent);
 
     /**
-     * Reads the page if it is not in memory. Any thread.
+     * Returns a page's address, first reading the page from disk if necessary. For a free page, the address is readable but its content is undefined.
+     * May be called from any thread.
      *
-     * @param pageId of the page. One that is free gives readable memory of no meaning.
-     * @return the address of its first byte.
-     * @throws DamagedPageException if it cannot be read.
+     * @throws DamagedPageException if the page cannot be read.
      */
     long address(int pageId);
 
-    /**
-     * Any thread.
-     *
-     * @param pageId of the page.
-     * @return its address, or 0 if it would have to be read.
-     */
+    /** Returns a page's address, or 0 if the page would have to be read from disk. May be called from any thread. */
     default long addressIfCached(final int pageId) {
         return address(pageId);
     }
 
-    /**
-     * Hints that a page which is not in memory will be read soon. Does not wait. Any thread.
-     *
-     * @param pageId of the page.
-     */
+    /** Hints that a page which is not in memory will be needed soon. Does not block. May be called from any thread. */
     default void prefetch(final int pageId) {
     }
 
     /**
-     * Copies a page without keeping it in memory. Any thread; needs no guard.
-     *
-     * @param pageId  of a page that does not change meanwhile.
-     * @param address to copy to.
+     * Copies a page to {@code address} without adding it to the cache. The page must not be modified during the call. May be called from any thread,
+     * without a guard.
      */
     void copyTo(int pageId, long address);
 
-    /**
-     * A free page is about to be written from scratch.
-     *
-     * @param pageId of the page.
-     */
+    /** Called before a free page is reused. Its old content is not needed. */
     default void claim(final int pageId) {
     }
 
-    /**
-     * A live page is about to be changed in place. Its address may change.
-     *
-     * @param pageId of the page.
-     */
+    /** Called before a live page is modified in place. The call may change the page's address. */
     default void modify(final int pageId) {
     }
 
-    /**
-     * A page has left the state, but frozen roots may still read it.
-     *
-     * @param pageId of the page.
-     */
+    /** Called when a page has left the current state but may still be read through frozen roots. */
     default void retire(final int pageId) {
     }
 
-    /**
-     * Nobody needs the content of a page any more.
-     *
-     * @param pageId of the page.
-     */
+    /** Called when a page's content is no longer needed and may be discarded. */
     default void free(final int pageId) {
     }
 
     /**
-     * Waits, for a bounded time, while further misses would take a cache beyond its size. Call it before an operation and outside any guard, because
-     * it waits for open guards to end. Any thread; one that is in a {@link #beginBatch() batch} does not wait.
+     * Applies back pressure: waits, for a bounded time, while further misses would make the cache exceed its size. Call this before an operation and
+     * outside any guard, because it waits for open guards to be released. May be called from any thread; a thread in a {@link #beginBatch() batch}
+     * does not wait.
      */
     default void awaitFrames() {
     }
 
     /**
-     * For a caller whose stack may overflow in {@link #exit(int)}, and which then cannot call any method. It fetches this array beforehand, and ends
-     * a positive guard by incrementing the element with that index while synchronized on the array. Any thread.
+     * Returns an array through which a thread can release a guard without a method call, in case {@link #exit(int)} overflows its stack. The thread
+     * must fetch the array in advance. To release a positive guard, it increments the element at that index while synchronized on the array. May be
+     * called from any thread.
      *
-     * @return the same array every time; null if no guard is positive.
+     * @return the same array on every call, or null if this implementation never issues positive guards.
      */
     default int[] abandonedGuards() {
         return null;
     }
 
     /**
-     * Opens a guard, inside which addresses stay valid. Guards nest, and delay the reuse of memory, so they must be short. Any thread.
-     *
-     * @return the argument for {@link #exit(int)}.
+     * Acquires a guard that keeps page addresses valid until it is passed to {@link #exit(int)}. Guards may be nested. They delay the reuse of
+     * memory, so hold them only briefly. May be called from any thread.
      */
     default int enter() {
         return 0;
     }
 
-    /**
-     * Closes a guard.
-     *
-     * @param guard from {@link #enter()} on this thread.
-     */
+    /** Releases a guard that {@link #enter()} returned on this thread. */
     default void exit(final int guard) {
     }
 
-    /** Makes the guards of the calling thread cheaper until {@link #endBatch()}. The thread must not idle in between. */
+    /**
+     * Starts a batch of operations, during which the calling thread's guards are cheaper. The thread must call {@link #endBatch()} before it idles.
+     */
     default void beginBatch() {
     }
 
-    /** Ends a batch. */
+    /** Ends the batch that the calling thread started with {@link #beginBatch()}. */
     default void endBatch() {
     }
 
-    /** Releases the memory. Addresses stay readable while this object is reachable. */
+    /** Releases the memory. Page addresses remain safe to read while this object is reachable. */
     @Override
     void close();
 }

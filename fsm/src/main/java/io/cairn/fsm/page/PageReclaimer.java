@@ -6,18 +6,19 @@ import java.util.List;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * Keeps retired pages until no root that reaches them can be read, and hands them out one by one.
- * <p>
- * A page born in epoch b and retired in epoch d is reachable from the roots frozen in b to d - 1. It waits in a queue until none of
- * these can be pinned any more, that is until a root of epoch d or later is the newest. Then it is free, unless one of them is pinned: if so
- * it is filed under the largest such epoch, and looked at again when that pin is gone. So a snapshot that holds one old root for long
- * does not keep the pages that were born after it. Each page is filed at most once per pinned epoch.
- * Owner: the writer thread.
+ * Holds retired pages until no readable root refers to them, and then returns them one at a time for reuse. Owned by the writer thread.
+ *
+ * <p>A page written in epoch b and retired in epoch d is reachable from the roots of epochs b to d - 1. It waits in a queue until none of those roots
+ * can gain a new pin, which is when the newest root has epoch d or later. If none of them is pinned, the page is then free. Otherwise it moves to the
+ * list of the newest pinned one, and is checked again when that root is unpinned.
+ *
+ * <p>A snapshot that pins an old root for a long time therefore does not retain pages that were written after it. Each page moves at most once per
+ * pinned epoch.
  */
 final class PageReclaimer {
     private final PageLists lists;
     private final Epochs epochs;
-    /** Replaced roots that had pins when they were last checked, by ascending epoch. */
+    /** The replaced roots that were still pinned when last checked, in ascending epoch order. */
     private final List<Epochs.Epoch> pinned = new ArrayList<>();
     private int queueHead = NULL_PAGE;
     private int queueTail = NULL_PAGE;
@@ -30,7 +31,7 @@ final class PageReclaimer {
         this.epochs = epochs;
     }
 
-    /** Pages that wait. */
+    /** Returns the number of retired pages that have not been reclaimed yet. */
     int count() {
         return count;
     }
@@ -47,11 +48,10 @@ final class PageReclaimer {
     }
 
     /**
-     * Take a page that nobody can read any more.
+     * Removes and returns a retired page that no reader can reach, or {@link PageArena#NULL_PAGE} if none is found.
      *
-     * @param floor lowest epoch whose root can still be newly pinned.
-     * @param steps bound on the pages looked at.
-     * @return a page or {@link PageArena#NULL_PAGE}.
+     * @param floor the lowest epoch whose root can still gain a new pin.
+     * @param steps the maximum number of pages to examine.
      */
     int take(final long floor, final int steps) {
         dropUnpinned();
@@ -70,13 +70,13 @@ final class PageReclaimer {
         return NULL_PAGE;
     }
 
-    /** Whether {@link #take} has a page to look at. */
+    /** Returns true if {@link #take} has at least one retired page to examine. */
     boolean hasCandidate(final long floor) {
         dropUnpinned();
         return againHead != NULL_PAGE || queueHead != NULL_PAGE && lists.death(queueHead) <= floor;
     }
 
-    /** Replaces the newest root, with null for none. */
+    /** Makes {@code root} the newest frozen root, or clears the newest root if it is null. The replaced root is tracked while it is pinned. */
     void publish(final FrozenRoot root, final int[] dropped) {
         dropUnpinned();
         final Epochs.Epoch replaced = epochs.publish(root, dropped);
@@ -85,7 +85,9 @@ final class PageReclaimer {
         }
     }
 
-    /** Whether a live page that was born in an earlier epoch may be read through a root that is pinned or can still be pinned. */
+    /**
+     * Returns true if a live page from an earlier epoch must be copied on write, because a root that is pinned or can still be pinned may read it.
+     */
     boolean isShared(final int pageId, final long birth) {
         dropUnpinned();
         for (int i = pinned.size() - 1; i >= 0 && pinned.get(i).root.epoch() >= birth; i--) {
@@ -96,7 +98,7 @@ final class PageReclaimer {
         return epochs.newest() != null;
     }
 
-    /** Queues the pages of roots that have lost their last pin for another check. */
+    /** Stops tracking roots that are no longer pinned, and queues the pages that they held for another check. */
     private void dropUnpinned() {
         final long releaseCount = epochs.releaseCount();
         if (releaseCount == seenReleaseCount) {
@@ -136,7 +138,7 @@ final class PageReclaimer {
         return pageId;
     }
 
-    /** Largest pinned epoch in a closed range, or null. */
+    /** Returns the pinned root with the highest epoch between {@code from} and {@code to}, both inclusive, or null if there is none. */
     private Epochs.Epoch newestPinned(final long from, final long to) {
         int low = 0;
         int high = pinned.size();

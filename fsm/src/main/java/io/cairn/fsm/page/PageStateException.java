@@ -1,15 +1,13 @@
 package io.cairn.fsm.page;
 
 /**
- * Fatal: the pages cannot carry on, because an invariant is broken or the arena is exhausted in the middle of a change. The owner
- * must stop the node; the state in memory may be half changed. What to do is part of the message.
+ * A fatal error in the page store: an invariant is violated, or the arena ran out of pages during a change. The in-memory state may be partially
+ * modified, so the node must stop. The message describes the remedy, if there is one.
  */
 public class PageStateException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * @param message what, where, the value, and the way out.
-     */
+    /** Creates an exception with a message that should state what failed, where, and how to recover. */
     public PageStateException(final String message) {
         super(message);
     }

@@ -5,8 +5,10 @@ import org.agrona.UnsafeApi;
 import java.lang.invoke.VarHandle;
 
 /**
- * Lets other threads read live pages without a lock or a pin, and detect afterwards whether the writer interfered (optimistic reads against a
- * global version, as in Dice, Shalev and Shavit, <i>Transactional Locking II</i>, DISC 2006). Readers write nothing, so they never delay the writer.
+ * Lets other threads read live pages without a lock or a pin, and detect afterwards whether the writer modified them concurrently. These are
+ * optimistic reads against a global version, as in Dice, Shalev and Shavit, <i>Transactional Locking II</i>, DISC 2006. Readers do not write shared
+ * memory, so they never delay the writer.
+ *
  * <pre>
  *   writer, for version v + 1                       reader
  *   w1  stamp[page] = v + 1                         r1  v = published (acquire)
@@ -14,21 +16,23 @@ import java.lang.invoke.VarHandle;
  *   w3  change the page                             r3  load-load fence
  *   w4  published = v + 1 (release), once per entry r4  accept the bytes if stamp[page] &lt;= v
  * </pre>
- * By w4 and r1, a reader sees every change up to v. If r2 saw any store of a later w3, then by w2 and r3 it sees that w1 at r4, and rejects the
- * bytes. So all accepted bytes, of any number of pages, are those of version v, and half an entry is never visible. The argument does not rely on
- * the store order of x86: on aarch64, w2 is at least {@code dmb ishst} and r3 is {@code dmb ishld}. Both also stop the compiler from moving the
- * plain page accesses across them.
- * <p>
- * A page is stamped when it is changed in place or reused. Pages share stamps by a hash of their id, which can only cause needless retries.
- * <p>
- * Owner: the writer thread, except where a method says otherwise.
+ *
+ * <p>Because of w4 and r1, a reader sees every change up to v. If r2 saw any store from a later w3, then w2 and r3 guarantee that r4 sees the
+ * matching w1, and the reader rejects the bytes. All accepted bytes, across any number of pages, therefore belong to version v, and a partially
+ * applied log entry is never visible.
+ *
+ * <p>The argument does not rely on x86 store ordering: on aarch64, w2 is at least {@code dmb ishst} and r3 is {@code dmb ishld}. Both fences also
+ * prevent the compiler from reordering the plain page accesses across them.
+ *
+ * <p>A page is stamped when it is modified in place or reused. Pages share stamps by a hash of their id; a collision only causes an unnecessary
+ * retry. Owned by the writer thread, except for the methods that state otherwise.
  */
 public final class PageVersions {
-    /** The published version of a closed arena. No read is valid at it. */
+    /** The version that a closed arena publishes. Every read at this version fails validation. */
     public static final long CLOSED = -1;
 
     private static final int STAMP_COUNT = 1 << 13;
-    /** Keeps the published version on a cache line of its own. */
+    /** The number of unused array elements on each side of the published version, to prevent false sharing. */
     private static final int PADDING = 16;
     private static final int PUBLISHED = STAMP_COUNT + PADDING;
     private static final long CELLS_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
@@ -36,26 +40,21 @@ public final class PageVersions {
     private final long[] cells = new long[PUBLISHED + PADDING];
 
     /**
-     * Starts to track the changes of an arena.
+     * Starts tracking an arena's page modifications. Must be called between changes.
      *
-     * @param arena   between two changes.
-     * @param version of its present content, 0 or more.
+     * @param version the non-negative version to assign to the arena's current content.
      */
     public PageVersions(final PageArena arena, final long version) {
         cells[PUBLISHED] = version;
         arena.track(this);
     }
 
-    /**
-     * Makes all changes since the last call visible at once.
-     *
-     * @param version greater than the last one.
-     */
+    /** Atomically makes all changes since the previous call visible to readers. The version must be greater than the previous one. */
     public void publish(final long version) {
         UnsafeApi.putLongRelease(cells, offset(PUBLISHED), version);
     }
 
-    /** @return the version to read at, or {@link #CLOSED}. Any thread. */
+    /** Returns the latest published version, at which a read should start, or {@link #CLOSED}. May be called from any thread. */
     public long published() {
         return UnsafeApi.getLongAcquire(cells, offset(PUBLISHED));
     }
@@ -69,20 +68,27 @@ public final class PageVersions {
         VarHandle.storeStoreFence();
     }
 
-    /** Between changes the published version does not contain the page, and no newer one may come soon: only older readers must retry. */
+    /**
+     * Stamps a page whose content may be discarded. Between changes, the page is not part of the published version, so it is stamped with that
+     * version and only older readers retry. Using the next version would make readers retry until another change is published, which may not happen
+     * soon.
+     */
     void beforeFree(final int pageId, final boolean isBetweenChanges) {
         final int cell = pageId & STAMP_COUNT - 1;
         UnsafeApi.putLongOpaque(cells, offset(cell), Math.max(cells[cell], isBetweenChanges ? cells[PUBLISHED] : pending()));
         VarHandle.storeStoreFence();
     }
 
-    /** Any thread: whether the bytes that were loaded from the page before this call belong to the version. */
+    /**
+     * Validates a read: returns true if the bytes that the caller has already loaded from the page belong to {@code version}. May be called from any
+     * thread.
+     */
     boolean isUnchanged(final int pageId, final long version) {
         VarHandle.loadLoadFence();
         return UnsafeApi.getLongOpaque(cells, offset(pageId & STAMP_COUNT - 1)) <= version;
     }
 
-    /** Freeing the memory turns every page into zeros, which is a change like any other. */
+    /** Invalidates all current and future reads, because releasing the arena's memory zeroes every page. */
     void close() {
         for (int i = 0; i < STAMP_COUNT; i++) {
             UnsafeApi.putLongOpaque(cells, offset(i), Long.MAX_VALUE);

@@ -5,9 +5,9 @@ import org.agrona.UnsafeApi;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * Walks the pages below a pinned root one by one, each once, parents first: catalog, tables, overflow pages. Pages of the base epoch and
- * older are pruned with all below them, which is right because no page is newer than the one that leads to it. Can stop after any page
- * and go on later, as long as the pin holds. Does not allocate. Owner: the thread that holds the pin.
+ * Visits each page reachable from a pinned root once, parents first, including the catalog, the tables and overflow pages. A page of the base epoch
+ * or older is skipped with its entire subtree, which is correct because no page is newer than its parent. The traversal does not allocate, and can
+ * pause after any page as long as the pin is held. Owned by the thread that holds the pin.
  */
 public final class PageWalker {
     private static final int DEPTH_MAX = 2 * TreePath.DEPTH_MAX;
@@ -22,18 +22,15 @@ public final class PageWalker {
     private long baseEpoch;
     private int currentId;
 
-    /**
-     * @param arena of the pages.
-     */
+    /** Creates a walker for the pages of an arena. */
     public PageWalker(final PageArena arena) {
         this.arena = arena;
     }
 
     /**
-     * Begin a walk.
+     * Starts a traversal from a root that the caller has pinned.
      *
-     * @param root pinned.
-     * @param base pages of this epoch and older ones are pruned; 0 for all pages.
+     * @param base pages of this epoch or older are skipped; 0 visits all pages.
      */
     public void start(final FrozenRoot root, final long base) {
         baseEpoch = base;
@@ -42,11 +39,7 @@ public final class PageWalker {
         startPageId = root.catalogRoot();
     }
 
-    /**
-     * Go to the next page.
-     *
-     * @return false when there is none.
-     */
+    /** Advances to the next page. Returns false if there are no more pages. */
     public boolean next() {
         final int guard = arena.enter();
         try {
@@ -65,7 +58,7 @@ public final class PageWalker {
                     return false;
                 }
                 final long parent = arena.address(pageIds[depth]);
-                // Two steps for each slot: its key, then its value or child.
+                // Each slot takes two steps: first its key's overflow chain, then its value or child.
                 final int step = indexes[depth]++;
                 if (step >> 1 >= SlottedPage.count(parent)) {
                     depth--;
@@ -80,17 +73,17 @@ public final class PageWalker {
         }
     }
 
-    /** @return id of the current page. */
+    /** Returns the id of the current page. */
     public int pageId() {
         return currentId;
     }
 
-    /** @return address of the current page, see {@link PageArena#address(int)}. */
+    /** Returns the address of the current page, which is valid as described for {@link PageArena#address(int)}. */
     public long address() {
         return arena.address(currentId);
     }
 
-    /** @return epoch in which the current page was last changed. */
+    /** Returns the epoch in which the current page was last modified. */
     public long epoch() {
         final int guard = arena.enter();
         try {
@@ -100,7 +93,7 @@ public final class PageWalker {
         }
     }
 
-    /** @return type of the current page, see {@link PageDescriptor}. */
+    /** Returns the type of the current page, one of the {@link PageDescriptor} type constants. */
     public int type() {
         final int guard = arena.enter();
         try {
@@ -124,7 +117,10 @@ public final class PageWalker {
         return false;
     }
 
-    /** A chain is written in one epoch: it is new as a whole or not at all. */
+    /**
+     * Schedules an overflow chain for visiting if it is newer than the base epoch. A chain is written within one epoch, so checking its first page is
+     * enough.
+     */
     private void enterChain(final int firstPageId) {
         if (firstPageId != NULL_PAGE && PageDescriptor.epoch(arena.address(firstPageId)) > baseEpoch) {
             chainPageId = firstPageId;

@@ -8,13 +8,13 @@ import static io.cairn.fsm.page.LeafValues.SPLIT_HEADER_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
 
 /**
- * A value on its way into a leaf: chooses its form (see {@link LeafValues}), writes its pages, and fills in its inline bytes once the leaf has made
- * room. Owner: the tree it belongs to.
+ * A value that is being inserted into a leaf. This class chooses the value's storage form (see {@link LeafValues}), writes any overflow pages, and
+ * writes the inline bytes once the leaf has room. Owned by one tree.
  */
 final class PendingValue {
     private static final Outlined<PendingValue> PREPARE_LARGE = PendingValue::prepareLarge;
 
-    /** The value field of the slot. */
+    /** The value field to store in the leaf's slot, which encodes the storage form (see {@link LeafValues}). */
     int field;
     int inlineLength;
     int length;
@@ -23,11 +23,17 @@ final class PendingValue {
     private final int pieceLength;
     private final int halfLength;
     private final int version1InlineMax;
-    /** An entry takes at most half a leaf, so that a full leaf and one more entry always fit into two. */
+    /**
+     * The maximum combined length of a key and an inline value. An entry may occupy at most half a leaf, so that a full leaf plus one more entry
+     * always fit in two leaves.
+     */
     private final int inlineMax;
-    /** From this length on a value fills a page of its own well enough. */
+    /** The maximum length of a value that uses a shared overflow page. A longer value fills a page of its own well enough. */
     private final int sharedLengthMax;
-    /** What a value in a shared page keeps in the leaf at least. That bounds the shared pages of a leaf, which a split may have to rewrite. */
+    /**
+     * The minimum number of bytes that a value in a shared page keeps in the leaf. This limits the number of shared pages per leaf, all of which a
+     * split may have to rewrite.
+     */
     private final int sharedRestMin;
     private Object base;
     private long address;
@@ -50,7 +56,7 @@ final class PendingValue {
         length = valueLength;
     }
 
-    /** Lets go of the caller's array. */
+    /** Drops the reference to the caller's array, so that it can be garbage collected. */
     void release() {
         base = null;
     }
@@ -59,7 +65,11 @@ final class PendingValue {
         Bytes.copy(base, address, null, target, length);
     }
 
-    /** Chooses the form for a key whose stored form has a length. */
+    /**
+     * Chooses the value's storage form and writes any overflow pages.
+     *
+     * @param keyLength the length of the key as it is stored in the leaf.
+     */
     void prepare(final int keyLength) {
         if (keyLength + length <= version1InlineMax || length == 0) {
             inline();
@@ -72,7 +82,7 @@ final class PendingValue {
         }
     }
 
-    /** Writes the inline bytes. */
+    /** Writes the part of the value that is stored in the leaf, including any overflow reference, to address {@code inline}. */
     void fill(final long inline) {
         if (field >= 0) {
             Bytes.copy(base, address, null, inline, inlineLength);

@@ -5,8 +5,8 @@ import java.lang.invoke.VarHandle;
 import java.util.function.IntPredicate;
 
 /**
- * Holds a {@link FrozenRoot}: while held, no page below it is changed or reused. Reusable: acquire and release as often as you like,
- * without allocation. A pin is used by one thread at a time, any thread.
+ * Keeps a {@link FrozenRoot} readable: while the pin is held, no page reachable from the root is modified or reused. A pin can be acquired and
+ * released repeatedly without allocation. Any thread may use it, but only one at a time.
  */
 public final class Pin implements AutoCloseable {
     private static final VarHandle HELD;
@@ -31,9 +31,8 @@ public final class Pin implements AutoCloseable {
     }
 
     /**
-     * Hold the newest frozen root; what was held before is let go.
-     *
-     * @return false when there is none, or the arena is closed; nothing is held then.
+     * Releases the root that is currently held, if any, and pins the newest frozen root. Returns false, holding nothing, if there is no frozen root
+     * or the arena is closed.
      */
     public boolean acquire() {
         release();
@@ -48,10 +47,9 @@ public final class Pin implements AutoCloseable {
     }
 
     /**
-     * Hold the same root a second time, whatever has become the newest. Any thread, while this pin is held.
+     * Returns a second, independent pin on the same root, even if a newer root exists. Any thread may call this while this pin is held.
      *
-     * @return a pin of its own.
-     * @throws IllegalStateException when nothing is held, or the pin is narrowed.
+     * @throws IllegalStateException if this pin holds no root or has been narrowed.
      */
     public Pin again() {
         requireWholeRoot();
@@ -63,10 +61,11 @@ public final class Pin implements AutoCloseable {
     }
 
     /**
-     * Promises to read only some pages of the root from now on. The writer may change the others in place, unless another pin holds them.
+     * Restricts this pin to the pages that {@code isNeeded} accepts; the caller must not read any others afterwards. The writer may then modify the
+     * other pages in place, unless another pin holds them.
      *
-     * @param isNeeded called by the writer thread with a page id. Once false for a page, it must stay so.
-     * @throws IllegalStateException when nothing is held, or the pin is narrowed already.
+     * @param isNeeded tests a page id on the writer thread. Once it returns false for a page, it must always do so.
+     * @throws IllegalStateException if this pin holds no root or has already been narrowed.
      */
     public void narrow(final IntPredicate isNeeded) {
         requireWholeRoot();
@@ -79,23 +78,17 @@ public final class Pin implements AutoCloseable {
         }
     }
 
-    /**
-     * @return the root held, or null.
-     */
+    /** Returns the pinned root, or null if no root is held. */
     public FrozenRoot root() {
         return root;
     }
 
-    /**
-     * @return true while a root is held.
-     */
+    /** Returns true if this pin currently holds a root. */
     public boolean isHeld() {
         return root != null;
     }
 
-    /**
-     * Let go; harmless when nothing is held.
-     */
+    /** Releases the pinned root. Does nothing if no root is held. */
     public void release() {
         root = null;
         final Epochs.Epoch epoch = (Epochs.Epoch)HELD.getAndSet(this, (Epochs.Epoch)null);

@@ -4,11 +4,11 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Replaces a range of keys of a tree by given entries: {@link #begin}, the entries in key order, {@link #end}. What is there already in the
- * same form is not touched, so that only what differs makes pages new. Owner: the writer thread.
- * <p>
- * Errors: {@link IllegalArgumentException} for entries out of order or out of the range, {@link IllegalStateException} for an entry that should
- * be there and is not; the tree may be half changed then.
+ * Replaces a key range of a tree with a given set of entries. Call {@link #begin}, pass the entries in key order, and call {@link #end}. Entries that
+ * are already identical are not rewritten, so only actual differences dirty pages. Owned by the writer thread.
+ *
+ * <p>An entry that is out of order or outside the range causes an {@link IllegalArgumentException}. Keeping an entry that does not exist causes an
+ * {@link IllegalStateException}. In both cases the tree may be partially modified.
  */
 public final class RangePatch {
     private static final long UNBOUNDED = Long.MAX_VALUE;
@@ -22,9 +22,7 @@ public final class RangePatch {
     private int endLength;
     private boolean isAtEnd;
 
-    /**
-     * @param tables whose trees are to be changed.
-     */
+    /** Creates a reusable patcher for the trees of the given tables. */
     public RangePatch(final Tables tables) {
         keyLengthMax = BTree.KEY_LENGTH_MAX;
         position = new UnsafeBuffer(new byte[keyLengthMax + 1]);
@@ -32,15 +30,10 @@ public final class RangePatch {
     }
 
     /**
-     * Begin with a range.
+     * Starts replacing the keys of {@code target} from {@code low} (inclusive) to {@code high} (exclusive).
      *
-     * @param target     tree.
-     * @param low        buffer that holds the inclusive beginning.
-     * @param lowOffset  of the beginning.
-     * @param lowLength  of the beginning; 0 for the beginning of the tree.
-     * @param high       buffer that holds the exclusive end.
-     * @param highOffset of the end.
-     * @param highLength of the end; -1 for the end of the tree.
+     * @param lowLength the length of the lower bound, or 0 to start at the first key.
+     * @param highLength the length of the upper bound, or -1 for no upper bound.
      */
     public void begin(
         final BTree target,
@@ -64,16 +57,7 @@ public final class RangePatch {
         }
     }
 
-    /**
-     * The next entry of the range.
-     *
-     * @param key         buffer that holds the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   of the key.
-     * @param value       buffer that holds the value.
-     * @param valueOffset of the value.
-     * @param valueLength of the value.
-     */
+    /** Supplies the next entry of the range, and writes it unless the tree already has the same value. */
     public void put(
         final DirectBuffer key,
         final int keyOffset,
@@ -87,13 +71,7 @@ public final class RangePatch {
         }
     }
 
-    /**
-     * The next entry of the range, whose value is the one that is there.
-     *
-     * @param key         buffer that holds the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   of the key.
-     */
+    /** Supplies the next entry of the range by its key alone, keeping the value that the tree already has. */
     public void keep(final DirectBuffer key, final int keyOffset, final int keyLength) {
         goTo(key, keyOffset, keyLength);
         if (!tree.find(key, keyOffset, keyLength, view)) {
@@ -101,7 +79,7 @@ public final class RangePatch {
         }
     }
 
-    /** The range has no more entries. */
+    /** Finishes the range, removing any existing keys after the last supplied entry. */
     public void end() {
         if (!isAtEnd) {
             removeUpTo(endLength < 0 ? null : end, 0, endLength);
@@ -109,7 +87,7 @@ public final class RangePatch {
         tree = null;
     }
 
-    /** Remove what lies between the entry before and this one, and stand behind this one. */
+    /** Removes the existing keys between the previously supplied entry and this key, then advances the position past this key. */
     private void goTo(final DirectBuffer key, final int offset, final int length) {
         if (length < 0 || length > keyLengthMax) {
             throw new IllegalArgumentException("a key of " + length + " bytes");
@@ -129,7 +107,10 @@ public final class RangePatch {
         tree.removeRange(position, 0, positionLength, to, offset, length, UNBOUNDED);
     }
 
-    /** The least key that is greater: one zero byte more, or where keys are not that long, the last byte that can be raised is. */
+    /**
+     * Advances the position to the next possible key by appending a zero byte. If the key already has the maximum length, increments its last byte
+     * below 0xFF and truncates the key there.
+     */
     private void stepBehind(final int length) {
         if (length < keyLengthMax) {
             position.putByte(length, (byte)0);

@@ -5,7 +5,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Read-only tables of a pinned root; usable for as long as the pin holds. One thread at a time; make one per reader and wrap it again.
+ * Provides read-only access to the tables of a pinned root, for as long as the pin is held. Only one thread may use an instance at a time. Create one
+ * per reader, and reuse it with {@link #wrap}.
  */
 public final class ReadTables {
     private final PageArena arena;
@@ -22,12 +23,7 @@ public final class ReadTables {
         cursor = new BTreeCursor(arena, catalogRoot);
     }
 
-    /**
-     * Look at another root.
-     *
-     * @param heldPin that is held, of the same arena.
-     * @return this.
-     */
+    /** Points this instance at the root that a pin holds. The pin must belong to the same arena. */
     public ReadTables wrap(final Pin heldPin) {
         if (!heldPin.isHeld() || heldPin.arena() != arena) {
             throw new IllegalStateException("the pin holds no root of these tables: acquire it first");
@@ -37,10 +33,7 @@ public final class ReadTables {
         return this;
     }
 
-    /**
-     * @param name of a table.
-     * @return its id, or -1.
-     */
+    /** Returns the id of the named table, or -1 if it does not exist. */
     public int tableId(final String name) {
         for (boolean on = cursor.seekFirst(); on; on = cursor.next()) {
             final int tableId = currentTableId();
@@ -51,29 +44,21 @@ public final class ReadTables {
         return -1;
     }
 
-    /**
-     * @param tableId of a table.
-     * @return its tree, or null.
-     */
+    /** Returns a new read-only tree for the table with this id, or null if it does not exist. */
     public ReadTree table(final int tableId) {
         final ReadTree tree = new ReadTree(arena);
         return table(tableId, tree) ? tree : null;
     }
 
-    /**
-     * @param name of a table.
-     * @return its tree, or null.
-     */
+    /** Returns a new read-only tree for the named table, or null if it does not exist. */
     public ReadTree table(final String name) {
         return table(tableId(name));
     }
 
     /**
-     * Point a tree at a table, without allocation.
+     * Points an existing tree at another table, without allocating. If the table does not exist, returns false and leaves the tree unchanged.
      *
-     * @param tableId of a table.
-     * @param tree    to point, which came from these tables.
-     * @return false when there is no such table; the tree is unchanged then.
+     * @param tree a tree previously obtained from this instance.
      */
     public boolean table(final int tableId, final ReadTree tree) {
         key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
@@ -84,9 +69,7 @@ public final class ReadTables {
         return true;
     }
 
-    /**
-     * @param consumer called for each table in the order of ids.
-     */
+    /** Passes each table to the consumer, in id order. */
     public void forEach(final TableConsumer consumer) {
         final ReadTree tree = new ReadTree(arena);
         for (boolean on = cursor.seekFirst(); on; on = cursor.next()) {
@@ -99,7 +82,7 @@ public final class ReadTables {
         }
     }
 
-    /** @return the id that the next table gets: no table of this or a later root was ever given it. */
+    /** Returns the id that the next new table would get as of this root. All of this root's tables have lower ids. */
     public int nextTableId() {
         key.putInt(0, 0, ByteOrder.BIG_ENDIAN);
         final boolean isNone = reader.get(key, 0, Catalog.KEY_LENGTH, value, 0, value.capacity()) < 0;

@@ -4,8 +4,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * A tree below a pinned root, read-only; see {@link BTree} for the methods. Usable while the pin holds, by one thread at a time;
- * afterwards its methods throw {@link IllegalStateException}.
+ * A read-only {@link BTree} of a pinned root. Only one thread may use it at a time. After the pin is released, its methods throw
+ * {@link IllegalStateException}.
  */
 public final class ReadTree {
     private final PageArena arena;
@@ -17,22 +17,16 @@ public final class ReadTree {
         reader = new TreeReader(arena, root);
     }
 
-    /** @return number of entries. */
+    /** Returns the number of entries in the tree. */
     public long size() {
         root.checkReadable();
         return TreeReader.size(arena, root.pageId);
     }
 
     /**
-     * Copy a value out.
+     * Copies up to {@code dstCapacity} bytes of a key's value to {@code dst}.
      *
-     * @param keyBuffer   that holds the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   of the key.
-     * @param dst         to copy to.
-     * @param dstOffset   of the first byte.
-     * @param dstCapacity bytes to copy at most.
-     * @return the full length of the value, of which at most dstCapacity bytes were copied; -1 when the key is missing.
+     * @return the full length of the value, or -1 if the key does not exist.
      */
     public int get(
         final DirectBuffer keyBuffer,
@@ -44,20 +38,12 @@ public final class ReadTree {
         return reader.get(keyBuffer, keyOffset, keyLength, dst, dstOffset, dstCapacity);
     }
 
-    /**
-     * Look at a value where it lies.
-     *
-     * @param keyBuffer that holds the key.
-     * @param keyOffset of the key.
-     * @param keyLength of the key.
-     * @param view      to point at the value.
-     * @return false when the key is missing; the view is unchanged then.
-     */
+    /** Points {@code view} at a key's value in the tree. If the key does not exist, returns false and leaves the view unchanged. */
     public boolean find(final DirectBuffer keyBuffer, final int keyOffset, final int keyLength, final ValueView view) {
         return reader.find(keyBuffer, keyOffset, keyLength, view);
     }
 
-    /** @return a new cursor, of the thread that uses this tree; after the tree is pointed elsewhere it must seek again. */
+    /** Creates a cursor for the thread that uses this tree. The cursor must seek again if this tree is pointed at another table. */
     public BTreeCursor cursor() {
         return new BTreeCursor(arena, root);
     }

@@ -5,8 +5,9 @@ import org.agrona.collections.IntArrayList;
 import java.util.function.IntConsumer;
 
 /**
- * The pages below a pinned root, found from the lifetimes that the arena records and without reading them. Only subtrees that were dropped and not
- * yet freed at the freeze are read, because their pages still look alive. Owner: the thread that holds the pin.
+ * Determines which pages belong to a pinned root from the page lifetimes that the arena records, without reading the pages. The exception is subtrees
+ * that had been dropped but not yet freed at the freeze. Their pages still appear live, so they must be traversed. Owned by the thread that holds the
+ * pin.
  */
 public final class RootPages {
     private final PageArena arena;
@@ -14,9 +15,7 @@ public final class RootPages {
     private final IntArrayList dropped = new IntArrayList();
     private final IntConsumer push = dropped::addInt;
 
-    /**
-     * @param pin that stays held while this is used.
-     */
+    /** Creates an instance for the root that a pin holds. The pin must stay held while the instance is in use. */
     public RootPages(final Pin pin) {
         arena = pin.arena();
         epoch = pin.root().epoch();
@@ -26,23 +25,19 @@ public final class RootPages {
     }
 
     /**
-     * @param pageId below the root's page count.
-     * @return true if the page belongs to the root, unless {@link #nextDropped()} gives it.
+     * Returns true if a page was live when the root was frozen. Such a page belongs to the root unless {@link #nextDropped()} also returns it. The id
+     * must be less than the root's page count.
      */
     public boolean isAlive(final int pageId) {
         return arena.lists().isAlive(pageId, epoch);
     }
 
-    /**
-     * @param pageId    of a page that is alive.
-     * @param baseEpoch of a root from which this one descends.
-     * @return true if the page was written after that root was frozen.
-     */
+    /** Returns true if a live page was written after {@code baseEpoch}, which must be the epoch of an earlier root of the same state. */
     public boolean isNewer(final int pageId, final long baseEpoch) {
         return arena.birth(pageId) > baseEpoch;
     }
 
-    /** @return the next page that is alive but no longer part of a tree, or {@link PageArena#NULL_PAGE} after the last. */
+    /** Returns the next page that appears live but belongs to a dropped subtree, or {@link PageArena#NULL_PAGE} if there are no more. */
     public int nextDropped() {
         if (dropped.isEmpty()) {
             return PageArena.NULL_PAGE;

@@ -6,9 +6,10 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
 
 /**
- * Overflow pages whose two halves hold the beginnings of two values of the same leaf. Without them, a value of just over half a page would take a
- * whole one. No other leaf refers to such a page, and a leaf has at most one with a vacant half. Stateless; the leaves given are of the current
- * epoch and stamped.
+ * Manages overflow pages that two values of the same leaf share, each storing its leading bytes in one half. Without sharing, a value of just over
+ * half a page would occupy a full page. Only one leaf refers to a shared page, and each leaf has at most one shared page with a vacant half.
+ *
+ * <p>Any leaf to be modified must be in the current epoch, and {@link PageArena#beforeChange} must have been called for it.
  */
 final class SharedPages {
     private SharedPages() {
@@ -18,14 +19,17 @@ final class SharedPages {
         return OverflowPages.pieceLengthMax(pageSize) / 2;
     }
 
-    /** @return a new page with the bytes in its first half. */
+    /** Allocates a shared page, writes the bytes to its first half, and returns its id. */
     static int write(final PageArena arena, final Object base, final long address, final int length) {
         final int pageId = OverflowPages.allocate(arena, OverflowPages.pieceLengthMax(arena.pageSize()), NULL_PAGE);
         Bytes.copy(base, address, null, arena.address(pageId) + HEADER_LENGTH, length);
         return pageId;
     }
 
-    /** @return the first slot of a run whose value is in a shared page, or -1. */
+    /**
+     * Returns the first slot between {@code from} (inclusive) and {@code to} (exclusive) whose value uses the shared page {@code pageId}, or -1 if
+     * there is none.
+     */
     static int find(final long leaf, final int from, final int to, final int pageId) {
         for (int i = from; i < to; i++) {
             if (pageOf(leaf, i) == pageId) {
@@ -35,7 +39,10 @@ final class SharedPages {
         return -1;
     }
 
-    /** After entries have moved between two leaves: gives the right one its own copy of every page that both refer to. */
+    /**
+     * Gives the right leaf its own copy of every shared page that both leaves refer to, then repacks both. Call this after moving entries between the
+     * leaves.
+     */
     static void separate(final PageArena arena, final long left, final long right) {
         for (int i = 0, count = SlottedPage.count(right); i < count; i++) {
             final int pageId = pageOf(right, i);
@@ -47,7 +54,7 @@ final class SharedPages {
         pack(arena, right);
     }
 
-    /** Pairs the values of a leaf that are alone in their pages. */
+    /** Combines a leaf's half-empty shared pages in pairs, so that at most one remains half empty. */
     static void pack(final PageArena arena, final long leaf) {
         int waiting = -1;
         for (int i = 0, count = SlottedPage.count(leaf); i < count; i++) {

@@ -13,10 +13,11 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_BRANCH;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_OFFSET;
 
 /**
- * Reads and searches the slots of a leaf or branch; layout in {@link PageDescriptor}. Stateless, over raw addresses.
+ * Reads and searches the slots of a leaf or branch at a raw memory address. {@link PageDescriptor} describes the layout, and defines a key's head and
+ * tail.
  */
 final class SlottedPage {
-    /** Bytes from a leaf's beginning that are loaded ahead: 26 slots, as many as a leaf of usual entries has. */
+    /** The number of bytes prefetched from the start of a leaf: the header and 26 slots, which covers a leaf of typical entries. */
     private static final int TOUCHED_LENGTH = 448;
     private static final int LINEAR_COUNT_MAX = 48;
     private static final int BLOCK = 16;
@@ -24,12 +25,15 @@ final class SlottedPage {
     private SlottedPage() {
     }
 
-    /** A page of zeros is an empty one: what a reader finds who lost its pin on the way, when the memory has gone back. */
+    /**
+     * Returns true for any page that is not a branch. A reader whose pin was released may see zeroed memory, which must look like an empty leaf so
+     * that its descent ends.
+     */
     static boolean isLeaf(final long page) {
         return UnsafeApi.getByte(page + TYPE_OFFSET) != TYPE_BRANCH;
     }
 
-    /** Index of the first slot that has a key: slot 0 of a branch has none. */
+    /** Returns the index of the first slot that has a key: 0 in a leaf, and 1 in a branch, whose slot 0 has no key. */
     static int firstKey(final long page) {
         return isLeaf(page) ? 0 : 1;
     }
@@ -50,7 +54,7 @@ final class SlottedPage {
         return UnsafeApi.getShort(page + DEAD_BYTES_OFFSET) & 0xFFFF;
     }
 
-    /** Where the heap ends: at the page's prefix, which lies behind it, or at the page's end. */
+    /** Returns the offset at which the heap ends. The page's key prefix, if any, occupies the bytes from there to the end of the page. */
     static int heapEnd(final long page, final int pageSize) {
         return pageSize - prefixLength(page);
     }
@@ -75,7 +79,7 @@ final class SlottedPage {
         return UnsafeApi.getShort(slot + 10) & 0xFFFF;
     }
 
-    /** The value field of a leaf (see {@link LeafValues}), child of a branch. */
+    /** Returns a slot's value field: the value's storage form in a leaf (see {@link LeafValues}), or the child's page id in a branch. */
     static int value(final long slot) {
         return UnsafeApi.getInt(slot + 12);
     }
@@ -100,15 +104,15 @@ final class SlottedPage {
         return page + heapOffset(slot) + tailLength(suffixLength(slot));
     }
 
-    /** Bytes of header, slots, heap and prefix in use. */
+    /** Returns the number of bytes that the page's header, slots, live heap entries and prefix occupy. */
     static int usedLength(final long page, final int pageSize) {
         return HEADER_LENGTH + count(page) * SLOT_LENGTH + pageSize - heapTop(page) - deadBytes(page);
     }
 
     /**
-     * Find a key among the slots that have one.
+     * Searches for a key in the slots from {@code first} on.
      *
-     * @return its index, or {@code ~index} of the first slot with a greater key.
+     * @return the key's slot index if it is found, and otherwise the bitwise complement of its insertion point.
      */
     static int search(final long page, final int first, final KeyBuffer key) {
         final int count = count(page);
@@ -116,8 +120,8 @@ final class SlottedPage {
         if (count <= first) {
             return ~count;
         }
-        // The slots are at a fixed place and the head without a prefix is known before: so nothing that is loaded from the header
-        // is needed to load the slots, and a cold page costs one round of cache misses and not two.
+        // The slots are at a fixed offset, and the key's head for an empty prefix is precomputed. Loading the slots thus does not depend on the
+        // header, so a cold page costs one round of cache misses instead of two.
         long head = key.firstHead;
         if (prefix != 0) {
             final int order = Bytes.compare(prefixAddress(page), prefix, key.bytes, 0, Math.min(prefix, key.length));
@@ -141,7 +145,7 @@ final class SlottedPage {
         return searchBehind(page, slots, prefix, index + 1, upperBound(slots, index + 1, count, head), head, key);
     }
 
-    /** True when a slot, which may lie behind the last one, has a key. False for every long key. */
+    /** Returns true if the slot at {@code index} exists and contains the key. Always returns false for a long key. */
     static boolean holds(final long page, final int index, final KeyBuffer key) {
         if (index >= count(page) || key.isLong()) {
             return false;
@@ -153,26 +157,29 @@ final class SlottedPage {
         return key.startsWith(prefixAddress(page), prefix) && compare(page, slot(page, index), prefix, key.head(prefix), key) == 0;
     }
 
-    /** Child of a branch that covers a key. */
+    /** Returns the index of the child whose range contains the key, in a branch page. */
     static int childIndex(final long page, final KeyBuffer key) {
         final int index = search(page, 1, key);
         return index >= 0 ? index : ~index - 1;
     }
 
-    /** Loads the header, the first slots and the prefix of a page, so that their cache misses overlap. */
+    /** Prefetches a page's header, first slots and key prefix, so that their cache misses overlap. */
     static long prefetch(final long page, final int pageSize) {
         return UnsafeApi.getLong(page) + UnsafeApi.getLong(page + 64) + UnsafeApi.getLong(page + 128) + UnsafeApi.getLong(page + 192) +
             UnsafeApi.getLong(page + pageSize - Long.BYTES);
     }
 
-    /** After {@link #prefetch}: loads the further slots of a leaf of small entries, as far as {@link #touchSlots(long)} does. */
+    /**
+     * Prefetches the additional slots of a leaf with many small entries, up to the same offset as {@link #touchSlots(long)}. Call {@link #prefetch}
+     * first.
+     */
     static long prefetchMoreSlots(final long page) {
         final int last = HEADER_LENGTH + count(page) * SLOT_LENGTH - Long.BYTES;
         return UnsafeApi.getLong(page + Math.min(256, last)) + UnsafeApi.getLong(page + Math.min(320, last)) +
             UnsafeApi.getLong(page + Math.min(384, last));
     }
 
-    /** As {@link #prefetch}, for a branch: loads the slots that {@link #lowerBound} probes first. */
+    /** Prefetches a branch's header and key prefix, and the slots that {@link #lowerBound} probes first. */
     static long prefetchBranch(final long page, final int pageSize) {
         final int mask = pageSize - 1;
         long loaded = UnsafeApi.getLong(page) + UnsafeApi.getLong(page + pageSize - Long.BYTES);
@@ -182,7 +189,10 @@ final class SlottedPage {
         return loaded;
     }
 
-    /** Loads the first lines of a slot's entry, so that the misses of key and value overlap. Stays inside the page whatever the slot holds. */
+    /**
+     * Prefetches the first cache lines of a slot's heap entry, so that the misses for the key and the value overlap. Stays inside the page even if
+     * the slot is inconsistent.
+     */
     static long prefetchEntry(final long page, final long slot, final int pageSize) {
         final int offset = heapOffset(slot);
         final int last = Math.min(pageSize - Integer.BYTES, offset + suffixLength(slot) + (Math.max(0, value(slot)) & 0xFFFF));
@@ -190,15 +200,15 @@ final class SlottedPage {
             UnsafeApi.getInt(page + Math.min(offset + 192, last)) + UnsafeApi.getInt(page + last);
     }
 
-    /** True when pages are long enough for {@link #touchSlots(long)}. */
+    /** Returns true if pages of this size are large enough for {@link #touchSlots(long)} to stay in bounds. */
     static boolean hasTouchedLength(final int pageSize) {
         return pageSize >= TOUCHED_LENGTH;
     }
 
     /**
-     * Load the slots of a leaf ahead of who reads them. The loads do not depend on each other: a cold page costs one round of misses.
+     * Prefetches a leaf's header and slots. The loads are independent, so a cold page costs only one round of cache misses.
      *
-     * @return something of all the lines, to be kept: what nobody keeps, the compiler does not load.
+     * @return a value derived from all loads, which the caller must store so that the JIT compiler cannot eliminate them.
      */
     static long touchSlots(final long page) {
         return UnsafeApi.getLong(page) ^ UnsafeApi.getLong(page + 64) ^ UnsafeApi.getLong(page + 128) ^ UnsafeApi.getLong(page + 192) ^
@@ -206,9 +216,9 @@ final class SlottedPage {
     }
 
     /**
-     * The slot of a key, if the key is there and has the page's prefix; looks at nothing but header and slots.
+     * Estimates a key's slot from the page's header and slots alone, assuming that the key exists and starts with the page prefix.
      *
-     * @return an index inside the page, of no meaning if the page is not a leaf.
+     * @return an index inside the page, which is meaningless if the page is not a leaf.
      */
     static int probableIndex(final long page, final KeyBuffer key, final int pageSize) {
         final int count = Math.min(count(page), (pageSize - HEADER_LENGTH) / SLOT_LENGTH);
@@ -217,23 +227,24 @@ final class SlottedPage {
     }
 
     /**
-     * Load where the entries of a leaf begin, for someone about to visit all of them: they lie in any order, and one round of misses is
-     * cheaper than one for each.
+     * Prefetches the start of every heap entry in a leaf, before a scan. The entries are in arbitrary order in the heap, so a scan would otherwise
+     * incur their cache misses one after another.
      *
-     * @return something of all of them, to be kept.
+     * @return a value derived from all loads, which the caller must store so that the JIT compiler cannot eliminate them.
      */
     static long touchEntries(final long page, final int pageSize) {
         long touched = 0;
         for (int i = 0, count = count(page); i < count; i++) {
-            // An entry without bytes may be said to begin where the page ends.
+            // Clamp the offset, because an entry with no heap bytes may point to the end of the page.
             touched += UnsafeApi.getByte(page + Math.min(heapOffset(slot(page, i)), pageSize - 1));
         }
         return touched;
     }
 
     /**
-     * Count the slots whose head is less, by all but the last bit (so that a difference cannot overflow). Without branches that depend
-     * on the data: the loads are independent, so a cold page costs one round of misses and not one per probe.
+     * Returns the index of the first slot whose head is not less than {@code head}. Heads are compared without their lowest bit, so that the
+     * subtraction cannot overflow; the caller passes {@code head} shifted right by one. The loads are independent and the code does not branch on
+     * them, so a cold page does not cost one cache miss per probe.
      */
     static int lowerBound(final long slots, final int first, final int count, final long head) {
         int from = first;
@@ -257,7 +268,10 @@ final class SlottedPage {
         return blocks;
     }
 
-    /** A slot from which on all heads are greater. Mostly that is one of the next few, which are in the cache. */
+    /**
+     * Returns an index from which all slots have a greater head than {@code head}, though not necessarily the lowest such index. It probes a nearby
+     * slot first, which is usually enough and is already cached.
+     */
     static int upperBound(final long slots, final int from, final int count, final long head) {
         int index = from + 3;
         while (index < count && Long.compareUnsigned(UnsafeApi.getLong(slots + ((long)index << 4)), head) <= 0) {
@@ -266,7 +280,7 @@ final class SlottedPage {
         return Math.min(index, count);
     }
 
-    /** The rare case of equal heads: binary search by whole keys. */
+    /** Binary-searches a range of slots by comparing full keys. Needed only in the rare case that several keys have the same head. */
     private static int searchBehind(
         final long page,
         final long slots,
@@ -291,7 +305,7 @@ final class SlottedPage {
         return ~low;
     }
 
-    /** Order of a slot's key against a key that has the page's prefix. */
+    /** Compares a slot's key with a key that starts with the page prefix. Returns a negative number if the slot's key sorts first. */
     private static int compare(final long page, final long slot, final int prefix, final long head, final KeyBuffer key) {
         final long slotHead = UnsafeApi.getLong(slot);
         if (slotHead != head) {
@@ -305,15 +319,13 @@ final class SlottedPage {
         return Bytes.compare(page + heapOffset(slot), slotLength - 8, key.bytes, prefix + 8, keyLength - 8);
     }
 
-    /**
-     * Put a slot's key together; a long one in its stored form.
-     */
+    /** Reassembles a slot's key from the page prefix, head and tail. A long key is copied in its stored form (see {@link LongKeys}). */
     static void copyKey(final long page, final int index, final KeyBuffer key) {
         final int prefix = prefixLength(page);
         final long slot = slot(page, index);
         final int suffix = suffixLength(slot);
         Bytes.copy(null, prefixAddress(page), key.bytes, Bytes.ARRAY_BASE, prefix);
-        // The array has room for eight bytes behind the longest key, and limit() zeroes them.
+        // Writing all eight head bytes is safe for a shorter key: the array is padded, and limit() zeroes the excess.
         UnsafeApi.putLong(key.bytes, Bytes.ARRAY_BASE + prefix, Long.reverseBytes(UnsafeApi.getLong(slot)));
         if (suffix > 8) {
             Bytes.copy(null, page + heapOffset(slot), key.bytes, Bytes.ARRAY_BASE + prefix + 8, suffix - 8);

@@ -4,10 +4,12 @@ import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
 
 /**
- * Chooses where a full page is split. Entries are counted with the pending one at its index, and those below the point stay left.
- * <p>
- * Where keys come in groups, such as tenants, a page that spans two groups has a short prefix and equal heads, so a search has to compare tails. Such
- * a page is split between the groups if that is near its middle (Bayer and Unterauer, <i>Prefix B-Trees</i>, 1977). Owner: the writer thread.
+ * Chooses the position at which a full page is split. Positions include the entry being inserted, and entries before the split point stay in the left
+ * page. Owned by the writer thread.
+ *
+ * <p>Keys often form groups with a common prefix, such as a tenant id. A page that spans two groups has a short prefix and many equal heads, which
+ * forces searches to compare key tails. Such a page is split at the group boundary if that is near its middle (Bayer and Unterauer, <i>Prefix
+ * B-Trees</i>, 1977).
  */
 final class SplitPoint {
     private static final int LARGER_HALF_PERCENT_MAX = 75;
@@ -24,8 +26,8 @@ final class SplitPoint {
     }
 
     /**
-     * A key without the page's prefix comes before or after all others, and goes to a page of its own. At the right edge of the tree the left page
-     * stays full, so that ascending inserts leave no half-empty pages behind.
+     * Returns the split point for inserting a key into a full page. A key that lacks the page prefix sorts before or after all others, and gets a
+     * page of its own. At the right edge of the tree the left page stays full, so that ascending inserts do not leave half-empty pages.
      */
     int choose(final long fullPage, final boolean isRightmost, final int pendingIndex, final KeyBuffer key, final int inlineBytes) {
         page = fullPage;
@@ -70,7 +72,7 @@ final class SplitPoint {
         return best;
     }
 
-    /** Whether the separator would end within the heads. */
+    /** Returns true if splitting at this point yields a separator that fits in a slot's eight-byte head. */
     private boolean hasShortSeparator(final int point) {
         if (SlottedPage.isLeaf(page)) {
             return head(point - 1) != head(point);

@@ -1,14 +1,14 @@
 package io.cairn.fsm.page;
 
 /**
- * The number of entries below a branch, which lets a range be removed without reading its leaves. A branch records it in its header; 0 means that it
- * is not known, as in every branch of version 1 but a root. Stateless.
+ * Maintains the number of entries in each branch's subtree, which lets a range be deleted without reading its leaves. The count is stored in the
+ * branch's header. A count of 0 means unknown, as in every non-root branch of format version 1.
  */
 final class SubtreeSizes {
     private SubtreeSizes() {
     }
 
-    /** Adds to the size of a branch of the current epoch. */
+    /** Adds to the entry count of a branch in the current epoch, unless that count is unknown. */
     static void add(final long branch, final long entries) {
         final long size = PageDescriptor.treeSize(branch);
         if (size != 0) {
@@ -16,12 +16,15 @@ final class SubtreeSizes {
         }
     }
 
-    /** @return the entries of a leaf or below a branch; 0 if they are not known. */
+    /** Returns the number of entries in a leaf or in a branch's subtree, or 0 if it is unknown. */
     static long of(final long page) {
         return SlottedPage.isLeaf(page) ? SlottedPage.count(page) : PageDescriptor.treeSize(page);
     }
 
-    /** Divides the size that the left half of a split branch still has. Reads the headers of the smaller half's children. */
+    /**
+     * Divides the entry count of a split branch between its two halves; on entry, {@code left} still holds the total. Reads the headers of the
+     * smaller half's children.
+     */
     static void afterSplit(final PageArena arena, final long left, final long right) {
         final long total = PageFormat.version(arena) == 1 ? 0 : PageDescriptor.treeSize(left);
         final long smaller = SlottedPage.count(left) < SlottedPage.count(right) ? left : right;
@@ -30,7 +33,7 @@ final class SubtreeSizes {
         PageDescriptor.treeSize(smaller == left ? right : left, part == 0 ? 0 : total - part);
     }
 
-    /** The left branch has taken the children of the right one. */
+    /** Updates the entry count of the left branch after the right branch has been merged into it. */
     static void afterMerge(final long left, final long right) {
         if (PageDescriptor.treeSize(right) == 0) {
             PageDescriptor.treeSize(left, 0);
@@ -39,7 +42,7 @@ final class SubtreeSizes {
         }
     }
 
-    /** Asks for the children whose sizes are about to be read, so that those on disk are read together. */
+    /** Starts disk reads for the uncached children whose entry counts are about to be needed, so that the reads run in parallel. */
     static void prefetch(final PageArena arena, final long branch, final int from, final int to) {
         for (int i = from; i < to && arena.evicts(); i++) {
             final int pageId = SlottedPage.child(branch, i);

@@ -1,16 +1,13 @@
 package io.cairn.fsm.page;
 
-/**
- * Receives the tables of a catalog in the order of their ids.
- */
+/** Receives the tables of a state, in id order. */
 @FunctionalInterface
 public interface TableConsumer {
     /**
-     * One table.
+     * Receives one table.
      *
-     * @param tableId id of the table, from 1.
-     * @param name    of the table.
-     * @param size    number of entries.
+     * @param tableId the table's id, which is at least 1.
+     * @param size the number of entries in the table.
      */
     void onTable(int tableId, String name, long size);
 }

@@ -3,19 +3,17 @@ package io.cairn.fsm.page;
 import io.cairn.fsm.trace.WriteListener;
 
 /**
- * A paged state: named trees in one arena, that freeze together. Owner: the writer thread (the Applier), but for the methods that say
- * any thread. Errors: {@link PageStateException} when the arena is exhausted in the middle of a change; {@link #pagesFor} and
- * {@link PageArena#availablePages()} tell in advance.
+ * A set of named B-trees that share one arena and are frozen together. Owned by the writer thread (the Applier), except for the methods that state
+ * otherwise.
+ *
+ * <p>Running out of pages during a change throws {@link PageStateException}. To prevent that, compare {@link #pagesFor} with
+ * {@link PageArena#availablePages()} first.
  */
 public final class Tables {
     private final PageArena arena;
     private final Catalog catalog;
 
-    /**
-     * A blank state in a blank arena.
-     *
-     * @param arena of the pages.
-     */
+    /** Creates a state without tables in an empty arena. */
     public Tables(final PageArena arena) {
         this(arena, PageArena.NULL_PAGE);
     }
@@ -26,14 +24,11 @@ public final class Tables {
     }
 
     /**
-     * The last step of a restore: the arena (see {@link PageArena#beginRestore(int)}) holds at their ids the images of all pages below the
-     * root; they are verified, everything else below the page count becomes free, and the state goes on in the epoch after the root's. The
-     * root is the newest frozen root.
+     * Verifies the restored pages and completes a restore that {@link PageArena#beginRestore(int)} started. Every page reachable from {@code root}
+     * must already have been copied into the arena under its original id. All other pages become free, {@code root} becomes the newest frozen root,
+     * and the state continues in the next epoch.
      *
-     * @param arena that holds the images.
-     * @param root  as it was when it was written.
-     * @return the state.
-     * @throws PageStateException when the images do not make up a state; the message says which page and why.
+     * @throws PageStateException if the pages do not form a valid state; the message names the page and the reason.
      */
     public static Tables restore(final PageArena arena, final FrozenRoot root) {
         if (root.pageCount() != arena.pageCount() || root.epoch() <= 0) {
@@ -44,14 +39,11 @@ public final class Tables {
     }
 
     /**
-     * The last step of a restore from images that are known to be what was written, a checksum of every page having been compared, with the
-     * set of pages that are live: nothing is verified again, so the cost is that of the page count and not of the entries.
+     * Like {@link #restore(PageArena, FrozenRoot)}, but skips verification, for pages whose checksums have already been checked. The cost is
+     * proportional to the number of pages rather than the number of entries.
      *
-     * @param arena that holds the images.
-     * @param root  as it was when it was written.
-     * @param live  every page below the root, and no other.
-     * @return the state.
-     * @throws PageStateException when the counts do not agree.
+     * @param live exactly the pages that are reachable from {@code root}.
+     * @throws PageStateException if the page counts of the arena, the root and {@code live} differ.
      */
     public static Tables restore(final PageArena arena, final FrozenRoot root, final LivePages live) {
         if (root.pageCount() != arena.pageCount() || root.epoch() <= 0 || live.pageCount() != root.pageCount()) {
@@ -63,115 +55,96 @@ public final class Tables {
     }
 
     /**
-     * For the engine, which compares what replicas write. Not part of the API.
-     *
-     * @param listener sees every later change to a row of any table; null for none.
+     * Sets the listener that is notified of every later change to a row of any table, or removes it if null. The engine uses this to compare the
+     * writes of replicas; it is not part of the public API.
      */
     public void listen(final WriteListener listener) {
         catalog.listener = listener;
     }
 
-    /** @return the arena. */
+    /** Returns the arena that holds these tables' pages. */
     public PageArena arena() {
         return arena;
     }
 
     /**
-     * @param name of a new table; its length in UTF-8 is limited to 255 bytes (28 in pages of 256 bytes).
-     * @return the new tree.
-     * @throws IllegalStateException when there is one of that name.
+     * Creates an empty table and returns its tree.
+     *
+     * @param name the table's name, at most 255 bytes in UTF-8 (28 bytes with 256-byte pages).
+     * @throws IllegalStateException if a table with this name already exists.
      */
     public BTree create(final String name) {
         return catalog.create(name);
     }
 
-    /**
-     * @param name of a table.
-     * @return its id, or -1.
-     */
+    /** Returns the id of the named table, or -1 if it does not exist. */
     public int tableId(final String name) {
         return catalog.tableId(name);
     }
 
-    /**
-     * @param tableId of a table.
-     * @return its name, or null.
-     */
+    /** Returns the name of the table with this id, or null if it does not exist. */
     public String name(final int tableId) {
         return catalog.name(tableId);
     }
 
-    /**
-     * @param tableId of a table.
-     * @return its tree, or null. O(1).
-     */
+    /** Returns the tree of the table with this id, or null if it does not exist. */
     public BTree table(final int tableId) {
         return catalog.tree(tableId);
     }
 
-    /**
-     * @param name of a table.
-     * @return its tree, or null.
-     */
+    /** Returns the tree of the named table, or null if it does not exist. */
     public BTree table(final String name) {
         return catalog.tree(catalog.tableId(name));
     }
 
     /**
-     * Remove a table; its id is never used again. Its pages are retired little by little as pages are allocated.
-     *
-     * @param name of the table.
-     * @return false when there is none.
+     * Drops a table, or returns false if it does not exist. Its id is never reused, and its pages are freed incrementally during later page
+     * allocations.
      */
     public boolean drop(final String name) {
         return catalog.drop(name);
     }
 
     /**
-     * Create a table under an id that another replica gave it.
+     * Like {@link #create(String)}, but uses a table id that another replica assigned.
      *
-     * @param name    as for {@link #create(String)}.
-     * @param tableId not below any id that was ever given here.
-     * @throws PageStateException    when the id was given before.
-     * @throws IllegalStateException when there is a table of that name.
+     * @throws PageStateException if {@code tableId} is less than {@link #nextTableId()}.
+     * @throws IllegalStateException if a table with this name already exists.
      */
     public void create(final String name, final int tableId) {
         catalog.create(name, tableId);
     }
 
-    /** @return the id that the next table gets. */
+    /** Returns the id that the next new table will get. */
     public int nextTableId() {
         return catalog.nextTableId();
     }
 
     /**
-     * Give no id below this one any more.
+     * Raises the id that the next new table will get, so that no lower id is ever assigned.
      *
-     * @param tableId that the next table gets.
-     * @throws PageStateException when it would go back.
+     * @throws PageStateException if {@code tableId} is less than {@link #nextTableId()}.
      */
     public void nextTableId(final int tableId) {
         catalog.nextTableId(tableId);
     }
 
-    /** @return number of tables. */
+    /** Returns the number of tables. */
     public int tableCount() {
         return catalog.tableCount();
     }
 
-    /**
-     * @param consumer called for each table in the order of ids.
-     */
+    /** Passes each table to the consumer, in id order. */
     public void forEach(final TableConsumer consumer) {
         catalog.forEach(consumer);
     }
 
     /**
-     * Upper bound on the pages that a number of changes take, for admission: each may copy and split a path in its tree and in the catalog.
+     * Returns an upper bound on the pages that a set of changes may allocate, for admission control. Each change may copy and split a root-to-leaf
+     * path, both in its tree and in the catalog.
      *
-     * @param changes    entries put or removed.
-     * @param valueBytes sum of the lengths of the values.
-     * @return number of pages.
+     * @param changes the number of entries that are put or removed.
+     * @param valueBytes the total length of the values written.
      */
     public long pagesFor(final long changes, final long valueBytes) {
         final int levels = 8;
@@ -179,54 +152,47 @@ public final class Tables {
     }
 
     /**
-     * Freeze the state as it is now and go on in the next epoch. O(1), below a microsecond. Between changes only.
-     *
-     * @return the frozen root, which is now the newest.
+     * Freezes the current state and starts the next epoch. Returns the frozen root, which becomes the newest. Takes O(1) time, under a microsecond,
+     * and must be called between changes.
      */
     public FrozenRoot freeze() {
         return arena.freeze(catalog.rootPageId());
     }
 
     /**
-     * Forget the newest frozen root, so that its pages can be reused as soon as no pin holds them; nothing can be pinned until the next
-     * freeze. For when nobody has looked for a while: without it, up to one old version of every page stays.
+     * Discards the newest frozen root, so that its pages can be reused once no pin holds them. No root can be pinned until the next freeze. Call this
+     * when readers are idle; otherwise the root may retain one old version of every page.
      */
     public void forgetNewest() {
         arena.forgetNewest();
     }
 
-    /** @return the newest frozen root or null. Any thread. */
+    /** Returns the newest frozen root, or null if there is none. May be called from any thread. */
     public FrozenRoot newest() {
         return arena.epochs().newest();
     }
 
-    /** @return a pin that holds nothing yet. Any thread. */
+    /** Creates a pin that does not hold a root yet. May be called from any thread. */
     public Pin newPin() {
         return new Pin(arena, arena.epochs());
     }
 
-    /**
-     * @return a pin on the newest frozen root, or null when there is none. Any thread.
-     */
+    /** Returns a new pin on the newest frozen root, or null if there is none. May be called from any thread. */
     public Pin pinNewest() {
         final Pin pin = newPin();
         return pin.acquire() ? pin : null;
     }
 
-    /**
-     * @param pin that is held.
-     * @return read-only tables of its root. Any thread.
-     */
+    /** Returns read-only access to the tables of the root that a pin holds. May be called from any thread. */
     public ReadTables view(final Pin pin) {
         return new ReadTables(arena).wrap(pin);
     }
 
     /**
-     * Walk every page below a pinned root that was changed after an epoch, see {@link PageWalker}. Any thread that holds the pin.
+     * Visits every page of a pinned root that was modified after {@code baseEpoch} (see {@link PageWalker}). Any thread that holds the pin may call
+     * this.
      *
-     * @param root      pinned.
-     * @param baseEpoch pages of this epoch and older ones are pruned, with all below them; 0 for all pages.
-     * @param consumer  of the pages.
+     * @param baseEpoch pages of this epoch or older are skipped with their subtrees; 0 visits all pages.
      */
     public void forEachPage(final FrozenRoot root, final long baseEpoch, final PageConsumer consumer) {
         final PageWalker walker = new PageWalker(arena);

@@ -2,11 +2,9 @@ package io.cairn.fsm.page;
 
 import io.cairn.fsm.jit.Outlined;
 
-/**
- * The pages from a root to a leaf, and the slot taken in each. Depth 0 is the root. Owner: the tree or cursor it belongs to.
- */
+/** A path from a tree's root, at depth 0, to a leaf: the page and the slot index taken at each level. Owned by one tree or cursor. */
 final class TreePath {
-    /** Far more levels than 2^31 pages can make, even of the smallest size. */
+    /** An upper bound on a tree's height, well above what 2^31 pages of the smallest size can produce. */
     static final int DEPTH_MAX = 40;
 
     private static final Outlined<TreePath> COPY = (path, unused) -> path.copyOldPages();
@@ -25,7 +23,7 @@ final class TreePath {
         touching = SlottedPage.hasTouchedLength(arena.pageSize());
     }
 
-    /** Go down to the leaf that covers a key. @return address of the leaf. */
+    /** Descends to the leaf whose range contains the key, and returns the leaf's address. */
     long descend(final int rootPageId, final KeyBuffer key) {
         int depth = 0;
         int pageId = rootPageId;
@@ -44,7 +42,10 @@ final class TreePath {
         return page;
     }
 
-    /** Go down by the slots of a {@link LookupBatch} route, wherever they lead now. @return address of the leaf; 0 if a slot does not exist. */
+    /**
+     * Descends along the slot indexes of a {@link LookupBatch} route, which may be stale. Returns the address of the leaf reached, or 0 if a slot no
+     * longer exists.
+     */
     long follow(final int rootPageId, final long route) {
         int depth = 0;
         int pageId = rootPageId;
@@ -64,7 +65,7 @@ final class TreePath {
         return page;
     }
 
-    /** Go down along the first or the last children. @return address of the leaf. */
+    /** Descends to the first leaf of the tree, or to the last leaf if {@code last} is true, and returns its address. */
     long descendEdge(final int rootPageId, final boolean last) {
         return descendEdge(0, rootPageId, last);
     }
@@ -85,14 +86,14 @@ final class TreePath {
         return page;
     }
 
-    /** Looks the addresses up again: those of an earlier guard are no longer valid. */
+    /** Reloads the addresses of the path's pages, because addresses obtained under an earlier guard may be invalid. */
     void refresh() {
         for (int depth = 0; depth <= leafDepth; depth++) {
             pages[depth] = arena.address(pageIds[depth]);
         }
     }
 
-    /** Go to the first slot of the next leaf. @return false when this is the last one; the path is unchanged then. */
+    /** Moves to the first slot of the next leaf. At the last leaf, returns false and leaves the path unchanged. */
     boolean nextLeaf() {
         int depth = leafDepth - 1;
         while (depth >= 0 && indexes[depth] + 1 >= SlottedPage.count(pages[depth])) {
@@ -107,7 +108,7 @@ final class TreePath {
         return true;
     }
 
-    /** Go to the last slot of the leaf before. @return false when this is the first one; the path is unchanged then. */
+    /** Moves to the last slot of the previous leaf. At the first leaf, returns false and leaves the path unchanged. */
     boolean previousLeaf() {
         int depth = leafDepth - 1;
         while (depth >= 0 && indexes[depth] == 0) {
@@ -122,14 +123,17 @@ final class TreePath {
         return true;
     }
 
-    /** Counts entries that come or go in the sizes of the branches above the path's last page, which are of the current epoch. */
+    /**
+     * Adds {@code entries}, which may be negative, to the entry count of every branch above the path's last page. Those branches must be in the
+     * current epoch.
+     */
     void addEntries(final long entries) {
         for (int depth = 0; depth < leafDepth; depth++) {
             SubtreeSizes.add(pages[depth], entries);
         }
     }
 
-    /** True when the path takes the last slot of every branch above a depth. */
+    /** Returns true if the path's page at {@code depth} is the rightmost page of its level. */
     boolean isRightmost(final int depth) {
         for (int above = 0; above < depth; above++) {
             if (indexes[above] + 1 != SlottedPage.count(pages[above])) {
@@ -140,10 +144,10 @@ final class TreePath {
     }
 
     /**
-     * Make the pages of the path ones of the current epoch. A child is never newer than its parent, so a leaf of the current epoch means
-     * that all above it are too, and the pages to copy are the lower end of the path.
+     * Makes every page on the path writable by copying those from older epochs. A child is never newer than its parent, so only a suffix of the path
+     * needs copying, and nothing does if the leaf is already in the current epoch.
      *
-     * @return the root's page id, which may be a new one.
+     * @return the root's page id, which may have changed.
      */
     int makeCurrent() {
         if (!arena.isCurrent(pages[leafDepth])) {
@@ -169,8 +173,8 @@ final class TreePath {
     }
 
     /**
-     * Whoever goes from leaf to leaf will look at the entries of this one, and then at the next one: load both at once, so that a leaf
-     * costs one round of cache misses and not one for each of its entries.
+     * Prefetches the entries of the current leaf and the slots of the next leaf in the scan direction. A scan then incurs one round of cache misses
+     * per leaf instead of one per entry.
      */
     private void touchAround(final int step) {
         if (!touching) {

@@ -5,9 +5,7 @@ import org.agrona.MutableDirectBuffer;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
-/**
- * Point reads below a root. Owner: the tree it belongs to.
- */
+/** Performs point lookups in a live or pinned tree. Owned by the tree that creates it. */
 final class TreeReader {
     static final int MISSING = -1;
 
@@ -105,7 +103,7 @@ final class TreeReader {
         return index >= 0 ? SlottedPage.slot(page, index) : 0;
     }
 
-    /** @return true if the route, which may be stale, leads to the key. */
+    /** Follows a prefetched route, which may be stale. Returns true if it leads to the slot that contains the key. */
     private boolean follow(final int rootPageId, final long route) {
         long page = arena.address(rootPageId);
         while (!SlottedPage.isLeaf(page)) {

@@ -1,13 +1,13 @@
 package io.cairn.fsm.page;
 
 /**
- * Where a tree begins: shared by the tree and its cursors. The version moves with every change, so that a cursor can tell that its
- * place is gone. Owner: the thread that owns the tree.
+ * The root page id and version of a tree, shared by the tree and its cursors. Every modification increments the version, so that a cursor can detect
+ * that its position is invalid. Owned by the thread that owns the tree.
  */
 final class TreeRoot {
     int pageId = PageArena.NULL_PAGE;
     long version;
-    /** The batch that last prefetched keys of this tree; null if none did, and for a frozen tree. */
+    /** The batch that last prefetched keys of this tree, or null if none has. Always null for a frozen tree. */
     LookupBatch lookups;
     private Pin pin;
     private FrozenRoot pinned;
@@ -19,7 +19,7 @@ final class TreeRoot {
         pinned = holder.root();
     }
 
-    /** A view that outlived its pin must not read pages that may be reused. */
+    /** Throws if the pin has been released or now holds another root, because this tree's pages may have been reused. */
     void checkReadable() {
         if (pin != null && pin.root() != pinned) {
             throw new IllegalStateException("the pin of this view was released or moved on: wrap the view again");

@@ -8,11 +8,14 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_BRANCH;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_LEAF;
 
 /**
- * Grows and shrinks a tree along a path of current pages: shifts and splits on the way up after an insert, merges after a removal. Owner: the tree
- * it belongs to.
+ * Rebalances a tree along a path of pages in the current epoch. After an insert it shifts entries to siblings or splits pages; after a removal it
+ * merges pages. Owned by one tree.
  */
 final class TreeShape {
-    /** A sibling is read from the disk for a shift only where entries are so large that splits alone would waste too much. */
+    /**
+     * An uncached sibling is read from disk for a shift only if the full leaf has at most this many entries. With such large entries, splits alone
+     * would waste too much space.
+     */
     private static final int SHIFT_READ_ENTRIES_MAX = 3;
     private static final Outlined<TreeShape> MAKE_ROOM = (shape, index) -> shape.makeRoomAndInsert(index) ? 1 : 0;
     private static final Outlined<TreeShape> SHRINK = (shape, unused) -> shape.shrinkPath();
@@ -48,7 +51,7 @@ final class TreeShape {
         risingKey = new KeyBuffer(keyLengthMax);
     }
 
-    /** Start a tree with one empty leaf, and put the path there. */
+    /** Creates an empty leaf as the root of an empty tree, and points the path at it. */
     void plant() {
         root.pageId = arena.allocate(TYPE_LEAF, 0);
         path.descendEdge(root.pageId, false);
@@ -56,10 +59,10 @@ final class TreeShape {
     }
 
     /**
-     * Insert an entry in the path's leaf, making room where it is full.
+     * Inserts an entry into the path's leaf, shifting entries or splitting the leaf if it is full.
      *
-     * @param key in its stored form.
-     * @return true when no other page of the path was changed, so that the path still leads to the entry.
+     * @param key the key in its stored form (see {@link LongKeys}).
+     * @return true if the entry fit in the leaf, so that the path still leads to it.
      */
     boolean insert(final int index, final KeyBuffer key, final PendingValue value) {
         final long leaf = path.pages[path.leafDepth];
@@ -87,7 +90,7 @@ final class TreeShape {
         return false;
     }
 
-    /** After the path's last page has lost slots or bytes: retire empty pages, merge sparse ones, shorten the tree. */
+    /** Rebalances the tree after the path's last page has shrunk: retires empty pages, merges sparse ones, and reduces the tree's height. */
     void shrink() {
         Outlined.call(SHRINK, this, 0);
     }
@@ -110,14 +113,14 @@ final class TreeShape {
         return 0;
     }
 
-    /** Take a run of children, with their separators, out of a branch of the path. The caller gives up their pages. */
+    /** Removes a range of children and their separators from a branch on the path. The caller must retire the children's pages. */
     void removeChildren(final int depth, final int from, final int to) {
         final long parent = path.pages[depth];
         final int count = SlottedPage.count(parent);
         if (to - from < count) {
             renewHeir(parent, from > 0 ? from - 1 : to, from > 0);
         }
-        // Where the first child goes, the one that becomes the first loses its key.
+        // If the first child is removed, the new first child loses its separator key, so retire that key's overflow chain too.
         LongKeys.retire(arena, parent, from, from == 0 ? Math.min(to + 1, count) : to);
         arena.beforeChange(path.pageIds[depth]);
         editor.remove(parent, from, to - from);
@@ -127,13 +130,16 @@ final class TreeShape {
         return SlottedPage.usedLength(page, arena.pageSize()) < sparseLength || !SlottedPage.isLeaf(page) && SlottedPage.count(page) == 1;
     }
 
-    /** Values grow again as often as they shrink. Where siblings have to be read from the disk, the path's leaf must be twice as sparse. */
+    /**
+     * Returns true if a leaf that an overwrite has shrunk should be merged. Overwritten values often grow again. If merging may require disk reads,
+     * the leaf must therefore be under a quarter full rather than under half full.
+     */
     boolean isWorthMergingAfterOverwrite(final long leaf) {
         final int usedLength = SlottedPage.usedLength(leaf, arena.pageSize());
         return usedLength < sparseLength && (usedLength < sparseLength / 2 || !arena.memory().exceedsCache() && isCached(-1) && isCached(1));
     }
 
-    /** Whether the path's leaf has no sibling on that side that is on disk. */
+    /** Returns true if the leaf's sibling on the given side (-1 for left, 1 for right) is in memory or does not exist. */
     private boolean isCached(final int side) {
         final long parent = path.pages[path.leafDepth - 1];
         final int index = path.indexes[path.leafDepth - 1] + side;
@@ -141,15 +147,16 @@ final class TreeShape {
     }
 
     /**
-     * Before a slot of a branch is removed: make the leaf that takes over its range of keys one of the current epoch.
-     * <p>
-     * What was changed since epoch B must be found in the leaves that are newer than B ({@link ChangedRanges}): for every key that was put or
-     * removed after B, the leaf whose range covers it now has an epoch above B. A change makes its leaf current. A range that moves keeps the
-     * property because whoever gets it is current: both leaves of a split or shift are; the left page of a merge is; a leaf below a root
-     * that is dropped keeps its range. What remains is a page that has become empty and goes: nothing is moved, but the separator beside it goes
-     * too, and the last leaf before it (where it was the first child, the first leaf behind it) covers its keys from then on. Were that leaf
-     * left old, the keys removed would lie in a range that looks unchanged. Merges of branches move separators between levels and change no
-     * range of a leaf. Where the branch has no other child it becomes empty itself, and its parent does this.
+     * Brings the leaf that will inherit a removed child's key range into the current epoch. Call this before removing the child.
+     *
+     * <p>{@link ChangedRanges} relies on this invariant: if a key was put or removed after epoch B, the leaf that now covers it has an epoch greater
+     * than B. A write brings its own leaf into the current epoch. When a key range moves, the receiving leaf must be in the current epoch too. This
+     * holds for both leaves of a split or shift, and for the left leaf of a merge. Dropping a root or merging branches does not change any leaf's
+     * range.
+     *
+     * <p>The remaining case is the removal of a child. No entries move, but its separator is removed too. Its range passes to the preceding leaf or,
+     * if it was the first child, to the following leaf. If that leaf kept its old epoch, the deleted keys would lie in a range that appears
+     * unchanged. If the branch has no other child, it becomes empty and is removed from its own parent in the same way.
      */
     private void renewHeir(final long parent, final int heirIndex, final boolean isBefore) {
         long page = currentChild(parent, heirIndex);
@@ -158,7 +165,7 @@ final class TreeShape {
         }
     }
 
-    /** Make a child of a current branch one of the current epoch. @return its address. */
+    /** Makes a child writable, copying it if it is from an older epoch, and returns its address. The parent must already be in the current epoch. */
     private long currentChild(final long parent, final int index) {
         final int pageId = SlottedPage.child(parent, index);
         final long page = arena.address(pageId);
@@ -220,7 +227,10 @@ final class TreeShape {
         raise(path.leafDepth - 1, rightId);
     }
 
-    /** After entries have moved between two leaves: part their shared pages, and make the separator between them the pending one. */
+    /**
+     * Computes a new {@code separator} for two leaves after entries have moved between them. Also ensures that the leaves have no shared overflow
+     * page in common.
+     */
     private void separate(final long left, final long right) {
         SharedPages.separate(arena, left, right);
         LongKeys.copyKey(arena, left, SlottedPage.count(left) - 1, leftKey);
@@ -229,7 +239,9 @@ final class TreeShape {
         LongKeys.store(arena, separator);
     }
 
-    /** Insert the separator and the page to the right of it in the branches above. */
+    /**
+     * Inserts {@code separator} and the page to its right into the branch at {@code fromDepth}. Splits propagate upwards, and may create a new root.
+     */
     private void raise(final int fromDepth, final int rightPageId) {
         int childId = rightPageId;
         for (int depth = fromDepth; depth >= 0; depth--) {
@@ -242,7 +254,7 @@ final class TreeShape {
             }
             childId = splitBranch(page, depth, index, childId);
             SubtreeSizes.afterSplit(arena, page, arena.address(childId));
-            // Each half may have a longer common prefix than the whole, without which its heads would all be equal.
+            // Each half may have a longer common prefix than the original branch. Adopt it, or all key heads in that half could be equal.
             editor.adoptPrefix(page, separator);
             editor.adoptPrefix(arena.address(childId), separator);
         }
@@ -256,10 +268,10 @@ final class TreeShape {
     }
 
     /**
-     * Split a branch with the pending separator and child at an index. Of the entries, the pending one included, the one at the split point
-     * moves up: its key becomes the pending separator, its child the first of the right page.
+     * Splits a full branch while inserting {@code separator} and its child at {@code index}. The key at the split point, which may be the inserted
+     * one, becomes the new {@code separator} for the parent. Its child becomes the first child of the right page.
      *
-     * @return the right page.
+     * @return the id of the new right page.
      */
     private int splitBranch(final long left, final int depth, final int index, final int childId) {
         final int count = SlottedPage.count(left);
@@ -304,7 +316,7 @@ final class TreeShape {
         final boolean isLeaf = SlottedPage.isLeaf(right);
         final boolean lonely = !isLeaf && (SlottedPage.count(oldLeft) == 1 || SlottedPage.count(right) == 1);
         final int lengthMax = lonely ? pageSize : mergedLengthMax;
-        // Most attempts end here, having read nothing but the sibling's header.
+        // A quick size check that rejects most merges by reading only the page headers.
         final int shared = HEADER_LENGTH + SlottedPage.prefixLength(right);
         if (!lonely && SlottedPage.usedLength(oldLeft, pageSize) + SlottedPage.usedLength(right, pageSize) - shared > lengthMax) {
             return false;
@@ -328,7 +340,7 @@ final class TreeShape {
         return true;
     }
 
-    /** Drop an empty root, and roots with a single child. */
+    /** Reduces the tree's height by removing roots that have a single child, and removes the root if it is empty. */
     private void shorten() {
         int rootId = path.pageIds[0];
         long page = path.pages[0];

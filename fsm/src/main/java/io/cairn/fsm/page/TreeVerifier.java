@@ -10,9 +10,11 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_LEAF;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_OVERFLOW;
 
 /**
- * Judges whether pages, which may be any bytes, make up a state: every page below the root in range and reached once, no page newer than
- * its parent, every slot inside its page, keys in order, sizes right. Reads nothing outside the pages of the arena, so that an image
- * from a disk can be judged without harm. Owner: any thread, on a root that is pinned or not yet live.
+ * Verifies that a set of pages forms a valid state. Every reachable page must have an id in range, be reached only once and be no newer than its
+ * parent. Slots must stay inside their page, keys must be in order, and entry counts must be correct.
+ *
+ * <p>The verifier accepts arbitrary bytes and never reads outside the arena's pages, so it is safe to run on corrupt data from disk. Any thread may
+ * run it on a root that is pinned or not yet in use.
  */
 public final class TreeVerifier {
     private final PageArena arena;
@@ -40,12 +42,9 @@ public final class TreeVerifier {
     }
 
     /**
-     * Judge a state.
+     * Verifies the state under {@code root} and returns the set of reachable pages.
      *
-     * @param arena that holds the pages.
-     * @param root  of the state; its page count is the bound on page ids.
-     * @return the pages that are reachable.
-     * @throws PageStateException with page and reason of the first thing that is wrong.
+     * @throws PageStateException at the first violation, naming the page and the reason.
      */
     public static LivePages verify(final PageArena arena, final FrozenRoot root) {
         if (root.pageCount() < 0 || root.pageCount() > arena.pageCount()) {
@@ -64,7 +63,7 @@ public final class TreeVerifier {
         return verifier.live;
     }
 
-    /** The catalog itself is a sound tree by now. */
+    /** Verifies each catalog entry and its table's tree. The catalog's own tree structure must already have been verified. */
     private void tables(final int catalogRoot) {
         final TreePath path = new TreePath(arena);
         path.descendEdge(catalogRoot, false);
@@ -188,7 +187,10 @@ public final class TreeVerifier {
         }
     }
 
-    /** Keys ascend from leaf to leaf; a separator is greater than all before it, and at most what comes after it. */
+    /**
+     * Checks that {@code key} is greater than the previously visited key or separator. The only exception is that a leaf's first key may equal the
+     * separator before it.
+     */
     private void inOrder(final long page, final boolean separator) {
         if (anyKey) {
             final int order = java.util.Arrays.compareUnsigned(key.bytes, 0, key.length, lastKey.bytes, 0, lastKey.length);

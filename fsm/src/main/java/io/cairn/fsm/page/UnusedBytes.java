@@ -5,25 +5,22 @@ import org.agrona.UnsafeApi;
 import java.util.BitSet;
 
 /**
- * Zeroes the bytes of a page that hold nothing, so that they compress well and deleted values do not reach the disk. Everything else keeps its
- * offset, so the result can stand in for the original. For copies of pages only. One thread at a time.
+ * Zeroes the unused bytes of a page, so that it compresses well and deleted values are not written to disk. All other bytes keep their offsets, so
+ * the result is equivalent to the original page. Use it only on copies of pages. Not thread-safe.
  */
 public final class UnusedBytes {
     private final int pageSize;
     private final BitSet used;
 
-    /**
-     * @param pageSize in bytes.
-     */
+    /** Creates an instance for pages of {@code pageSize} bytes. */
     public UnusedBytes(final int pageSize) {
         this.pageSize = pageSize;
         used = new BitSet(pageSize);
     }
 
     /**
-     * Zeroes the free and dead bytes. A page whose header and slots do not add up is left as it is.
-     *
-     * @param page address of a copy.
+     * Zeroes the free space and the dead heap bytes in the page copy at address {@code page}. A page whose header and slots are inconsistent is left
+     * unchanged.
      */
     public void clear(final long page) {
         final int type = PageDescriptor.type(page);

@@ -7,41 +7,48 @@ import org.agrona.concurrent.UnsafeBuffer;
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
- * A value where it lies: one piece when it is inline, else pieces of at most a page. Valid until the tree changes (live
- * tree) or the pin is released (pinned tree); it must not be given to the same tree as the source of a change. A flyweight: make one,
- * use it again and again. One thread at a time. In an arena with a cache the pieces are copies, because a page may be evicted at any time.
+ * A reusable flyweight for reading a value in its tree. An inline value is exposed as one piece, and a larger value as a sequence of pieces of at
+ * most one page each. If the arena has a page cache, the pieces are copies, because pages may be evicted at any time.
+ *
+ * <p>A view is valid until its live tree is modified or its pin is released. It must not be the source of a write to the same tree. Not thread-safe.
  */
 public final class ValueView {
-    /** Bytes of a value that {@link #head()} holds at least. */
+    /** The minimum number of bytes that {@link #head()} exposes, unless the current piece is shorter. */
     public static final int HEAD_LENGTH = 48;
 
     private final UnsafeBuffer piece = new UnsafeBuffer(0, 0);
     private byte[] copy;
     private PageArena arena;
     private int length;
-    /** The value field of the slot, and where its inline bytes are. */
+    /** The value field of the slot (see {@link LeafValues}). The next two fields locate the value's inline bytes. */
     private int field;
     private int leafId;
     private int inlineOffset;
     private int nextPageId = NULL_PAGE;
-    /** Bytes at the end of a split value that have not been a piece yet. */
+    /** The number of trailing bytes of a split value, stored in the leaf, that {@link #nextPiece()} has not returned yet. */
     private int restLength;
-    /** Where the current piece lies. The buffer may hold only its head. */
+    /**
+     * The page that holds the current piece. With a page cache, {@code piece} may contain only the first bytes until {@link #piece()} copies the
+     * rest.
+     */
     private int piecePageId;
     private int pieceOffset;
     private int pieceLength;
 
-    /** @return bytes of the whole value. */
+    /** Returns the total length of the value in bytes. */
     public int length() {
         return length;
     }
 
-    /** @return true when the whole value is one piece. */
+    /** Returns true if the value is stored entirely in its leaf, and so consists of a single piece. */
     public boolean isInline() {
         return field >= 0;
     }
 
-    /** @return the current piece: after find, the first one (of an inline value: all of it). Its capacity is its length. */
+    /**
+     * Returns a buffer that contains exactly the current piece. After a lookup this is the first piece, which for an inline value is the entire
+     * value.
+     */
     public DirectBuffer piece() {
         if (piece.capacity() < pieceLength) {
             final int guard = arena.enter();
@@ -54,12 +61,14 @@ public final class ValueView {
         return piece;
     }
 
-    /** @return the beginning of the current piece, {@link #HEAD_LENGTH} bytes or more unless it is shorter. Cheaper than all of it. */
+    /**
+     * Returns at least the first {@link #HEAD_LENGTH} bytes of the current piece, or all of a shorter piece. This is cheaper than {@link #piece()}.
+     */
     public DirectBuffer head() {
         return piece;
     }
 
-    /** @return true when there was a next piece; it is current now. */
+    /** Advances to the next piece of the value. Returns false if there are no more pieces. */
     public boolean nextPiece() {
         if (nextPageId == NULL_PAGE && restLength == 0) {
             return false;
@@ -83,13 +92,9 @@ public final class ValueView {
     }
 
     /**
-     * Copy out, whatever piece is current.
+     * Copies up to {@code count} bytes of the value, starting at offset {@code from}, regardless of the current piece.
      *
-     * @param from      first byte of the value to copy.
-     * @param dst       to copy to.
-     * @param dstOffset of the first byte.
-     * @param count     number of bytes at most.
-     * @return bytes copied: less than asked for when the value ends.
+     * @return the number of bytes copied, which is less than {@code count} if the value ends first.
      */
     public int copyTo(final int from, final MutableDirectBuffer dst, final int dstOffset, final int count) {
         if (from < 0 || from > length || count < 0) {
