@@ -1,10 +1,11 @@
 package io.cairn.fsm.jit;
 
 /**
- * Overflows the stack now if it would overflow in the steps that follow, where that could leave shared state half changed.
- * <p>
- * Java does not say how much stack is left. So this calls a method whose frame takes about 3 KiB, because it holds many variables over a call that it
- * seldom makes. A few large frames cost much less than many small ones, each of which touches cache lines of its own.
+ * Checks that enough stack space is left before an operation in which a {@link StackOverflowError} could leave shared state partially modified.
+ *
+ * <p>Java cannot report the remaining stack space. The probe therefore calls a method with a frame of about 3 KiB, which it gets by keeping many
+ * local variables live across a rarely executed call. A few large frames are much cheaper than many small ones, each of which touches its own cache
+ * lines.
  */
 public final class StackProbe {
     private static final int HELD_EVERY = 64;
@@ -14,9 +15,10 @@ public final class StackProbe {
     }
 
     /**
-     * @param frames of about 3 KiB that must fit.
-     * @param call   a number that differs from call to call, so that the compiler sees the rare branch taken and keeps the frame large.
-     * @throws StackOverflowError if they do not fit.
+     * Verifies that the current thread's stack has room for {@code frames} frames of about 3 KiB each.
+     *
+     * @param call a counter that changes between calls, so that the JIT compiler sees the rare branch taken and keeps the frame large.
+     * @throws StackOverflowError if the frames do not fit.
      */
     public static void require(final int frames, final long call) {
         enter(frames, call);

@@ -1,2 +1,2 @@
-/** Code that depends on how the JIT compiler works: barriers against inlining, and a probe of the stack. Internal. */
+/** Internal utilities that depend on JIT compiler behaviour: an inlining barrier and a stack space probe. */
 package io.cairn.fsm.jit;

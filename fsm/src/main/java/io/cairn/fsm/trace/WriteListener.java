@@ -3,18 +3,17 @@ package io.cairn.fsm.trace;
 import org.agrona.DirectBuffer;
 
 /**
- * Sees each change to the rows of a table, in terms that do not depend on how pages are laid out. A call that changes nothing is not reported. Called
- * on the writer's thread; the buffers are valid during the call only.
+ * Observes the logical changes to a table's rows, independent of page layout. Operations that change nothing are not reported. Callbacks run on the
+ * writer's thread, and their buffers are valid only during the call.
  */
 public interface WriteListener {
-    /** A row was inserted or replaced. */
+    /** Reports that a row was inserted or replaced. */
     void onPut(String table, DirectBuffer key, int keyOffset, int keyLength, DirectBuffer value, int valueOffset, int valueLength);
 
     /**
-     * Consecutive rows were removed.
+     * Reports that {@code rows} consecutive rows were removed.
      *
-     * @param key  at or before the first of them; null if the table was cleared.
-     * @param rows how many.
+     * @param key a key at or before the first removed row, or null if the table was cleared.
      */
     void onRemove(String table, DirectBuffer key, int keyOffset, int keyLength, long rows);
 }

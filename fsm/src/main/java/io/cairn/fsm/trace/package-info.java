@@ -1,2 +1,2 @@
-/** Lets the engine see the logical writes to the tables of a state. Internal. */
+/** Internal hooks through which the engine observes the logical writes to a state's tables. */
 package io.cairn.fsm.trace;
