@@ -1,76 +1,73 @@
 package io.cairn.fsm;
 
 /**
- * Status codes of a reply. Zero and above: the command took effect or the query was answered, and the code says how. Below zero: nothing changed.
- * The codes are part of the wire and of the replicated state (cached session replies): they are never renumbered. A user's own machine takes codes
- * from {@link #USER_FIRST} up and from {@link #USER_ERROR_FIRST} down.
+ * The status codes of replies. A code of zero or above is the outcome of a command or query that was executed. A negative code is an error and means
+ * that the state did not change, except for {@link #RESULT_TOO_LONG}.
+ *
+ * <p>The codes are part of the wire protocol and of the replicated state (cached session replies), so they are never renumbered. Custom state
+ * machines use codes from {@link #USER_FIRST} upwards and from {@link #USER_ERROR_FIRST} downwards.
  */
 public final class ApplyStatus {
-    /** Done. */
+    /** The command or query succeeded. */
     public static final int OK = 0;
-    /** A condition did not hold (compare-and-set, put-if-absent, batch): nothing changed. */
+    /** The condition of a compare-and-set, put-if-absent or batch was not met, so nothing changed. */
     public static final int NOT_MATCHED = 1;
-    /** The key, or the named thing, is not there. */
+    /** The key or the named object does not exist. */
     public static final int NOT_FOUND = 2;
-    /** The table was there already; its id is in the reply. */
+    /** The table already exists. The reply contains its id. */
     public static final int TABLE_EXISTS = 3;
-    /** The session was there already under its name and was resumed. */
+    /** A session with this name already existed and has been resumed. */
     public static final int SESSION_RESUMED = 4;
 
-    /** The command could not be decoded when it was applied. */
+    /** The command was logged, but the state machine could not decode it. */
     public static final int BAD_COMMAND = -1;
-    /** The command or query is not well-formed; refused before it was logged. */
+    /** The command or query is malformed and was rejected without being logged. */
     public static final int MALFORMED = -2;
-    /** The key is longer than the limit. */
+    /** The key exceeds the maximum key length. */
     public static final int KEY_TOO_LONG = -3;
     /** The key is empty. */
     public static final int KEY_EMPTY = -4;
-    /** The value is longer than the limit. */
+    /** The value exceeds the maximum value length. */
     public static final int VALUE_TOO_LONG = -5;
-    /** There is no table with that id or name. */
+    /** No table has the given id or name. */
     public static final int UNKNOWN_TABLE = -6;
-    /** The name of a table is empty, too long, not printable ASCII, or reserved. */
+    /** The table name is empty, too long, reserved, or not printable ASCII. */
     public static final int TABLE_NAME_INVALID = -7;
-    /** The limit on the number of tables is reached. */
+    /** The maximum number of tables has been reached. */
     public static final int TABLES_FULL = -8;
     /** The value to be incremented is not a decimal 64-bit integer. */
     public static final int NOT_A_NUMBER = -9;
-    /** The sum does not fit into 64 bits. */
+    /** The result of an increment does not fit in a signed 64-bit integer. */
     public static final int OVERFLOW = -10;
-    /** A batch has more conditions or operations than the limit. */
+    /** The batch has too many conditions or operations. */
     public static final int BATCH_TOO_LARGE = -11;
-    /** The state has no room for the command; refused before it was logged. */
+    /** The state has reached its size limit, so the command was rejected without being logged. */
     public static final int STATE_FULL = -12;
-    /** The answer does not fit into the reply. */
+    /** The result does not fit in the reply buffer. */
     public static final int REPLY_TOO_LONG = -13;
-    /** The command took effect, although the code is negative: the machine's result overflowed the reply and is lost. */
+    /** The command took effect, despite the negative code, but its result did not fit in the reply buffer and was discarded. */
     public static final int RESULT_TOO_LONG = -14;
 
-    /** The session is unknown: never opened, closed, expired or evicted. The command was not executed. */
+    /** The session was never opened, or it has been closed, expired or evicted. The command was not executed. */
     public static final int SESSION_EXPIRED = -32;
-    /** A serial of the session is missing before this one. The command was not executed. */
+    /** The command's sequence number skips an earlier one in its session. The command was not executed. */
     public static final int SESSION_GAP = -33;
-    /** Too many replies, or bytes of replies, wait for the client's acknowledgement. The command was not executed. */
+    /** The session has too many unacknowledged replies, by count or by size. The command was not executed. */
     public static final int SESSION_WINDOW_EXCEEDED = -34;
-    /** The command took effect earlier, and the client has acknowledged the reply since, so that it is no longer kept. */
+    /** The command is a duplicate of one that already took effect. Its cached reply was discarded after the client acknowledged it. */
     public static final int SESSION_REPLY_FORGOTTEN = -35;
-    /** The name of a session is too long or a limit of its opening is out of range. */
+    /** The session could not be opened because its name is too long, or its timeout or window is out of range. */
     public static final int SESSION_INVALID = -36;
 
-    /** First success code for a user's own machine. */
+    /** The first success code for custom state machines. Further codes count upwards. */
     public static final int USER_FIRST = 1_000;
-    /** First error code for a user's own machine. */
+    /** The first error code for custom state machines. Further codes count downwards. */
     public static final int USER_ERROR_FIRST = -1_000;
 
     private ApplyStatus() {
     }
 
-    /**
-     * Name of a status, as tools print it.
-     *
-     * @param status of a reply.
-     * @return the constant's name, or {@code STATUS_n}.
-     */
+    /** Returns the name of a status constant as the tools print it, or {@code STATUS_n} for an unknown code. */
     public static String name(final int status) {
         return switch (status) {
             case OK -> "OK";
@@ -101,12 +98,7 @@ public final class ApplyStatus {
         };
     }
 
-    /**
-     * One sentence for a person: what is wrong and what to do.
-     *
-     * @param status of a reply.
-     * @return the sentence, without a full stop.
-     */
+    /** Returns a human-readable explanation of a status, with a remedy if there is one. The text has no final full stop. */
     public static String explain(final int status) {
         return switch (status) {
             case OK -> "done";

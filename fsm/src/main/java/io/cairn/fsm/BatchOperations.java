@@ -6,8 +6,8 @@ import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
 
 /**
- * Applies a batch whole or not at all: tables, conditions and increments are checked first, and no operation can fail afterwards.
- * Owner: the Applier.
+ * Applies a batch atomically. Tables, conditions and increments are checked first, so that no operation can fail once the batch starts to modify the
+ * state. Owned by the Applier thread.
  */
 final class BatchOperations {
     private static final int ABSENT = ConditionType.ABSENT.value();
@@ -30,11 +30,9 @@ final class BatchOperations {
     }
 
     /**
-     * Applies a batch that was checked.
+     * Applies a batch that has passed {@link BatchReader#check}.
      *
-     * @param batch to apply.
-     * @param entry that carries it.
-     * @param reply takes the status and, where a condition failed, its position.
+     * @param reply receives the status and, if a condition failed, that condition's position in the batch.
      */
     void apply(final BatchReader batch, final LogEntry entry, final Reply reply) {
         batch.timestampMs(entry.timestampMs());
@@ -54,7 +52,8 @@ final class BatchOperations {
             return;
         }
         batch.firstOperation();
-        // Beyond the cache, the leaves of all operations were requested from the disk beforehand.
+        // Prefetch into the CPU cache only if the state fits in the page cache. Otherwise disk reads for all the batch's leaves have already been
+        // requested.
         boolean isPrefetching = !memory.exceedsCache();
         for (int i = 0; i < batch.operations(); i++) {
             if (isPrefetching && i % LookupBatch.CAPACITY == 0) {
@@ -74,7 +73,7 @@ final class BatchOperations {
         }
     }
 
-    /** @return false if the remaining operations are not worth prefetching. */
+    /** Prefetches the leaves for the next group of operations. Returns false if prefetching the rest of the batch is not worthwhile. */
     private boolean prefetch(final BatchReader batch, final int remaining) {
         if (remaining < PREFETCHED_OPERATIONS_MIN || lookups.isFull()) {
             return false;

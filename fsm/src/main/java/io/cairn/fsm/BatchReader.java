@@ -9,7 +9,8 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Reads a batch: first {@link #check}, which walks all of it, then the conditions and the operations, as often as needed. A flyweight of one thread.
+ * A flyweight that decodes a batch. Call {@link #check} first to validate the entire batch; the conditions and operations can then be iterated any
+ * number of times. Not thread-safe.
  */
 final class BatchReader {
     static final int COUNT = ConditionType.COUNT.value();
@@ -52,13 +53,11 @@ final class BatchReader {
     }
 
     /**
-     * Takes the groups of a batch and checks every length and limit in them.
+     * Wraps a batch and validates every length and limit in its conditions and operations.
      *
-     * @param buffer        of the message.
-     * @param offset        of the conditions group.
-     * @param end           of the message.
-     * @param valueBytesMax longest value.
-     * @return limit behind the last operation, or a negative status.
+     * @param offset the start of the conditions group.
+     * @param end the offset just past the message.
+     * @return the offset just past the last operation, or a negative {@link ApplyStatus}.
      */
     int check(final DirectBuffer buffer, final int offset, final int end, final int valueBytesMax) {
         this.buffer = buffer;
@@ -88,7 +87,10 @@ final class BatchReader {
         return operationsStatus < 0 ? operationsStatus : reader.limit();
     }
 
-    /** Sets the log time of the batch's entry. A put with an expiry time is read as the equivalent put or delete at this time, by default 0. */
+    /**
+     * Sets the log time of the batch's entry, which defaults to 0. A put with an absolute expiry time is decoded relative to this time: as a put with
+     * a TTL, or as a delete if the expiry time has passed.
+     */
     void timestampMs(final long value) {
         timestampMs = value;
     }
@@ -113,7 +115,7 @@ final class BatchReader {
         return reader.limit();
     }
 
-    /** Returns to an earlier {@link #position()}. */
+    /** Rewinds the reader to an offset that {@link #position()} returned earlier. */
     void position(final int value) {
         reader.wrap(buffer, value, end);
     }
@@ -128,7 +130,10 @@ final class BatchReader {
         return reader.next(key) && reader.next(value) && (kind != COUNT && kind != EQUAL_WITH_EXPIRY || splitNumber());
     }
 
-    /** Leaves the end of the range, or the expected value, in {@link #value()}. */
+    /**
+     * Moves the leading 64-bit number of a condition's operand into {@link #number()}. The remaining bytes, a range end or an expected value, stay in
+     * {@link #value()}. Returns false if the operand is malformed.
+     */
     private boolean splitNumber() {
         if (value.length() < Long.BYTES) {
             return false;
@@ -162,17 +167,17 @@ final class BatchReader {
         return kind;
     }
 
-    /** @return time to live of a put, delta of an increment, expected keys of a count condition, or expected expiry time. */
+    /** Returns the TTL of a put, the delta of an increment, or the key count or expiry time that a condition expects. */
     long number() {
         return number;
     }
 
-    /** @return whether the current operation was encoded with an expiry time. */
+    /** Returns true if the current operation was encoded as a put with an absolute expiry time. */
     boolean isPutUntil() {
         return isPutUntil;
     }
 
-    /** @return whether a condition or an operation has an expiry time. */
+    /** Returns true if any condition or operation in the batch has an absolute expiry time. */
     boolean hasExpiryTimes() {
         return hasExpiryTimes;
     }

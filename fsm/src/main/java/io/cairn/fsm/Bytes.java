@@ -4,8 +4,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Flyweight over a range of bytes in somebody else's buffer: a key, a value, a bound. Owned by the thread that wraps it; valid as long as the bytes
- * behind it are. Wrapping allocates nothing.
+ * A flyweight over a range of bytes, such as a key or value, in a buffer that it does not own. It neither copies nor allocates, so it is valid only
+ * as long as the underlying bytes are. Not thread-safe.
  */
 public final class Bytes {
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
@@ -14,14 +14,7 @@ public final class Bytes {
     private int offset;
     private int length;
 
-    /**
-     * Puts the flyweight over a range.
-     *
-     * @param buffer of the bytes.
-     * @param offset of the first byte.
-     * @param length how many.
-     * @return this.
-     */
+    /** Points this flyweight at a range of a buffer. */
     public Bytes wrap(final DirectBuffer buffer, final int offset, final int length) {
         this.buffer = buffer;
         this.offset = offset;
@@ -29,50 +22,37 @@ public final class Bytes {
         return this;
     }
 
-    /**
-     * Puts the flyweight over what another one covers.
-     *
-     * @param other to copy the range of.
-     * @return this.
-     */
+    /** Points this flyweight at the same range as {@code other}. */
     public Bytes wrap(final Bytes other) {
         return wrap(other.buffer, other.offset, other.length);
     }
 
-    /**
-     * Makes the range empty.
-     *
-     * @return this.
-     */
+    /** Resets this flyweight to an empty range. */
     public Bytes clear() {
         return wrap(NONE, 0, 0);
     }
 
-    /** @return buffer of the bytes. */
+    /** Returns the buffer that holds the bytes. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /** @return offset of the first byte. */
+    /** Returns the offset of the first byte in {@link #buffer()}. */
     public int offset() {
         return offset;
     }
 
-    /** @return number of bytes. */
+    /** Returns the length of the range in bytes. */
     public int length() {
         return length;
     }
 
-    /** @return whether there is none. */
+    /** Returns true if the length is 0. */
     public boolean isEmpty() {
         return length == 0;
     }
 
-    /**
-     * Copies the bytes.
-     *
-     * @return a new array.
-     */
+    /** Copies the bytes into a new array. */
     public byte[] toArray() {
         final byte[] array = new byte[length];
         buffer.getBytes(offset, array);
@@ -80,15 +60,9 @@ public final class Bytes {
     }
 
     /**
-     * Compares two ranges as unsigned bytes, the shorter first where one is the other's prefix: the order of keys.
+     * Compares two ranges in key order: lexicographically as unsigned bytes, with a prefix sorting before any longer key.
      *
-     * @param a       buffer of the first.
-     * @param aOffset of the first.
-     * @param aLength of the first.
-     * @param b       buffer of the second.
-     * @param bOffset of the second.
-     * @param bLength of the second.
-     * @return negative, zero or positive.
+     * @return a negative number, zero or a positive number if the first range sorts before, equal to or after the second.
      */
     public static int compare(
         final DirectBuffer a, final int aOffset, final int aLength, final DirectBuffer b, final int bOffset, final int bLength) {
@@ -102,22 +76,12 @@ public final class Bytes {
         return aLength - bLength;
     }
 
-    /**
-     * Compares with another range in the order of keys.
-     *
-     * @param other to compare with.
-     * @return negative, zero or positive.
-     */
+    /** Compares this range with another in key order, as {@link #compare} does. */
     public int compareTo(final Bytes other) {
         return compare(buffer, offset, length, other.buffer, other.offset, other.length);
     }
 
-    /**
-     * Whether this begins with the bytes of another range.
-     *
-     * @param prefix looked for.
-     * @return true where it does; the empty prefix begins everything.
-     */
+    /** Returns true if this range starts with {@code prefix}. An empty prefix always matches. */
     public boolean startsWith(final Bytes prefix) {
         return length >= prefix.length && compare(buffer, offset, prefix.length, prefix.buffer, prefix.offset, prefix.length) == 0;
     }

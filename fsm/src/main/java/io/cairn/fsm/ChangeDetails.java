@@ -6,19 +6,21 @@ import org.agrona.ExpandableArrayBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The effects of one applied entry that its command does not show. The key-value machine writes them for the change stream, and
- * {@link CommandChanges} reads them. Every replica produces the same bytes. A sequence of items, little-endian:
+ * Records the effects of an applied entry that cannot be derived from its command, such as expired keys. The key-value machine writes them for the
+ * change stream, and {@link CommandChanges} reads them. Every replica produces the same bytes. The encoding is a sequence of little-endian items:
+ *
  * <pre>
  *   u8 kind | i32 tableId | u16 keyLength | key
  * </pre>
- * Owner: the thread that applies entries.
+ *
+ * <p>Owned by the thread that applies entries.
  */
 public final class ChangeDetails {
-    /** The key had expired and was removed before the command took effect. */
+    /** Item kind: the key had expired and was removed before the command took effect. */
     static final byte EXPIRED = 0;
-    /** Where a range delete with a limit ended, exclusive; empty for the end of the table. */
+    /** Item kind: the exclusive key at which a range delete with a key limit stopped. An empty key means the end of the table. */
     static final byte RANGE_END = 1;
-    /** The id of the table that was created or dropped; no key. */
+    /** Item kind: the id of a table that was created or dropped. The item has no key. */
     static final byte TABLE = 2;
 
     static final int TABLE_OFFSET = 1;
@@ -31,22 +33,17 @@ public final class ChangeDetails {
     ChangeDetails() {
     }
 
-    /** @return the items, from offset 0. */
+    /** Returns the buffer that holds the encoded items, starting at offset 0. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /** @return length of the items in bytes; 0 for most entries. */
+    /** Returns the length of the encoded items in bytes, which is 0 for most log entries. */
     public int length() {
         return length;
     }
 
-    /**
-     * Checks items that came from another process.
-     *
-     * @param details encoded items.
-     * @return false if an item is incomplete.
-     */
+    /** Validates encoded items that were received from another process. Returns false if an item is truncated. */
     public static boolean isWellFormed(final Bytes details) {
         final int end = details.offset() + details.length();
         int item = details.offset();
@@ -72,7 +69,7 @@ public final class ChangeDetails {
         add(TABLE, tableId, buffer, 0, 0);
     }
 
-    /** @return offset of the first item of this kind at or after {@code from}, or -1. */
+    /** Returns the offset of the first item of the given kind at or after {@code from}, or -1 if there is none. */
     static int find(final Bytes details, final int from, final byte kind) {
         for (int item = from; item < details.offset() + details.length(); item = next(details.buffer(), item)) {
             if (details.buffer().getByte(item) == kind) {

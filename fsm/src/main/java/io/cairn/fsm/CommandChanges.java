@@ -15,31 +15,36 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * What a command of the key-value machine changes when it takes effect, one change at a time: {@code while (changes.next()) …}. A batch has one for
- * each operation, every other command one. A flyweight of one thread over the command's own bytes.
+ * Iterates over the changes that a key-value command makes when it takes effect: {@code while (changes.next()) …}. A batch yields one change per
+ * operation, and any other command yields one change. This is a flyweight over the command's bytes. Not thread-safe.
  */
 public final class CommandChanges {
-    /** What happened. */
+    /** The type of a change. */
     public enum Kind {
-        /** The key has the value now. */
+        /** The key was set to {@link #value()}. */
         PUT,
-        /** The key is gone. */
+        /** The key was deleted. */
         DELETE,
-        /** The keys from {@link #key()} on and before {@link #value()} are gone; an empty bound is open. */
+        /**
+         * The keys from {@link #key()} (inclusive) to {@link #value()} (exclusive) were deleted. An empty bound leaves that end of the range open.
+         */
         DELETE_RANGE,
-        /** {@link #number()} was added to the number under the key. */
+        /** {@link #number()} was added to the key's numeric value. */
         INCREMENT,
-        /** A table came into being; {@link #key()} is its name. */
+        /** The table named {@link #key()} was created. */
         CREATE_TABLE,
-        /** A table is gone with all that was in it; {@link #key()} is its name. */
+        /** The table named {@link #key()} was dropped, with all its keys. */
         DROP_TABLE,
-        /** The key was removed because its time to live had passed. Only from {@link #wrap(Bytes, Bytes)}. */
+        /** The key was removed because its time to live had elapsed. Reported only after {@link #wrap(Bytes, Bytes)}. */
         EXPIRE,
-        /** As {@link #PUT}, but {@link #number()} is the log time of the expiry. Only in logged commands: a stream of effects has a PUT instead. */
+        /**
+         * Like {@link #PUT}, but {@link #number()} is the log time at which the key expires. Occurs only in logged commands; a change stream of
+         * effects reports a {@code PUT} instead.
+         */
         PUT_UNTIL
     }
 
-    /** Where no table is meant, or any. */
+    /** A table id that means "unknown" in a change, and "all tables" in a filter. */
     public static final int NO_TABLE = -1;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
@@ -55,18 +60,11 @@ public final class CommandChanges {
     private Bytes value = none;
     private long number;
 
-    /** Over no command yet. */
+    /** Creates an iterator that has no changes until it wraps a command. */
     public CommandChanges() {
     }
 
-    /**
-     * Put this over a command.
-     *
-     * @param buffer of the command.
-     * @param offset of its first byte.
-     * @param length in bytes.
-     * @return this, before the first change; there is none where the bytes are no command.
-     */
+    /** Positions this iterator before the first change of an encoded command. Bytes that are not a valid command yield no changes. */
     public CommandChanges wrap(final DirectBuffer buffer, final int offset, final int length) {
         details.clear();
         nextExpired = -1;
@@ -80,11 +78,11 @@ public final class CommandChanges {
     }
 
     /**
-     * Puts this over an applied entry. The keys that expired come first, and a table that is created or dropped has its id.
+     * Positions this iterator before the first change of an applied entry. Expired keys are reported first, and a created or dropped table is
+     * reported with its id.
      *
-     * @param command      that took effect; empty if there was none.
-     * @param entryDetails as {@link ChangeDetails} encodes them.
-     * @return this, before the first change.
+     * @param command the command that took effect, or empty if there was none.
+     * @param entryDetails the entry's encoded {@link ChangeDetails}.
      */
     public CommandChanges wrap(final Bytes command, final Bytes entryDetails) {
         wrap(command.buffer(), command.offset(), command.length());
@@ -93,15 +91,15 @@ public final class CommandChanges {
         return this;
     }
 
-    /** @return whether the bytes are a message of the key-value machine. */
+    /** Returns true if the wrapped bytes are a valid message of the key-value machine. */
     public boolean isDecoded() {
         return template >= 0;
     }
 
-    /** @return false behind the last change. */
+    /** Advances to the next change. Returns false if there are no more changes. */
     public boolean next() {
         while (advance()) {
-            // A range that ends at or before its start removes nothing, and sorted maps throw at it.
+            // Skip a range that ends at or before its start: it deletes nothing, and a consumer's sorted map may throw on inverted bounds.
             if (kind != Kind.DELETE_RANGE || value.isEmpty() || key.compareTo(value) < 0) {
                 return true;
             }
@@ -142,7 +140,7 @@ public final class CommandChanges {
             case DropTableDecoder.TEMPLATE_ID -> onTable(Kind.DROP_TABLE);
             case BatchDecoder.TEMPLATE_ID -> nextOperation();
             default -> {
-                // A query: nobody logs one.
+                // The message is a query. Queries are never logged and change nothing.
                 return false;
             }
         }
@@ -181,11 +179,11 @@ public final class CommandChanges {
     }
 
     /**
-     * Does it concern these keys? Whatever happens to a table as a whole concerns everybody.
+     * Returns true if the current change passes a table and prefix filter. Creating or dropping a table passes every filter, and a range delete
+     * passes every prefix.
      *
-     * @param wantedTable  or {@link #NO_TABLE} for all.
-     * @param wantedPrefix with which the keys begin; empty for all.
-     * @return whether it does.
+     * @param wantedTable the table id to match, or {@link #NO_TABLE} for all tables.
+     * @param wantedPrefix the key prefix to match, or empty for all keys.
      */
     public boolean concerns(final int wantedTable, final Bytes wantedPrefix) {
         return kind == Kind.CREATE_TABLE || kind == Kind.DROP_TABLE ||
@@ -197,27 +195,29 @@ public final class CommandChanges {
             Bytes.compare(key.buffer(), key.offset(), prefix.length(), prefix.buffer(), prefix.offset(), prefix.length()) == 0;
     }
 
-    /** @return what happens. */
+    /** Returns the type of the current change. */
     public Kind kind() {
         return kind;
     }
 
-    /** @return where; {@link #NO_TABLE} for a table that is created or dropped, unless details were given. */
+    /**
+     * Returns the id of the affected table. For a created or dropped table, returns {@link #NO_TABLE} unless the entry's details were wrapped too.
+     */
     public int tableId() {
         return tableId;
     }
 
-    /** @return of the change; valid until the next one. */
+    /** Returns the key of the current change, which is valid until the next call to {@link #next()}. */
     public Bytes key() {
         return key;
     }
 
-    /** @return of a put; the upper bound of a range; empty otherwise. Valid until the next change. */
+    /** Returns the value of a put or the upper bound of a range delete, and is otherwise empty. Valid until the next call to {@link #next()}. */
     public Bytes value() {
         return value;
     }
 
-    /** @return time to live of a put in milliseconds, 0 for none; what an increment adds; the limit of a range delete, 0 for none. */
+    /** Returns a put's time to live in milliseconds (0 for none), an increment's delta, or a range delete's key limit (0 for none). */
     public long number() {
         return number;
     }

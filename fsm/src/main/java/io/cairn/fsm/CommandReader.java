@@ -22,8 +22,8 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Decodes a command or a query where it lies and checks every length and limit of it, so that what it hands out is safe to use. The same code decides
- * before a command is logged and when it is applied; only the limit on values differs. A flyweight of one thread.
+ * A flyweight that decodes a command or query in place and validates every length and limit, so that its fields are safe to use. The same code checks
+ * a command before it is logged and when it is applied; only the value length limit differs. Not thread-safe.
  */
 public final class CommandReader {
     private final int keyBytesMax;
@@ -37,24 +37,16 @@ public final class CommandReader {
     private int tableId;
     private long number;
 
-    /**
-     * With a limit on keys.
-     *
-     * @param keyBytesMax longest key or bound.
-     */
+    /** Creates a reader that rejects keys and range bounds longer than {@code keyBytesMax}. */
     public CommandReader(final int keyBytesMax) {
         this.keyBytesMax = keyBytesMax;
         batch = new BatchReader(keyBytesMax);
     }
 
     /**
-     * Decodes a message.
+     * Decodes and validates a message, including its header.
      *
-     * @param buffer        of the message.
-     * @param offset        of its header.
-     * @param length        of header and body in bytes.
-     * @param valueBytesMax longest value.
-     * @return its template id, or the negative status that it deserves.
+     * @return the message's SBE template id, or a negative {@link ApplyStatus} if the message is invalid.
      */
     public int read(final DirectBuffer buffer, final int offset, final int length, final int valueBytesMax) {
         if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
@@ -82,27 +74,27 @@ public final class CommandReader {
         return templateId;
     }
 
-    /** @return table that the message names. */
+    /** Returns the id of the table that the message refers to. */
     public int tableId() {
         return tableId;
     }
 
-    /** @return TTL, delta or maximum, as the message has it. */
+    /** Returns the message's TTL, increment delta or result limit, depending on its type. */
     public long number() {
         return number;
     }
 
-    /** @return key, lower bound or table name. */
+    /** Returns the message's key, lower range bound or table name, depending on its type. */
     public Bytes key() {
         return key;
     }
 
-    /** @return value. */
+    /** Returns the value that the command writes. */
     public Bytes value() {
         return value;
     }
 
-    /** @return expected value or upper bound. */
+    /** Returns the expected value of a compare-and-set, or the upper bound of a range delete. */
     public Bytes second() {
         return second;
     }
@@ -115,7 +107,7 @@ public final class CommandReader {
         return keys;
     }
 
-    /** @return bounds, direction and limits of a scan. */
+    /** Returns the bounds, direction and limits of a scan. */
     public ScanRange range() {
         return range;
     }
@@ -165,7 +157,7 @@ public final class CommandReader {
         }
     }
 
-    /** Put and put-if-absent have one layout. */
+    /** Decodes a put or a put-if-absent, which have the same layout. */
     private int put(final DirectBuffer buffer, final int block, final int valueBytesMax) {
         tableId = buffer.getInt(block + PutDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         number = buffer.getLong(block + PutDecoder.ttlMsEncodingOffset(), LITTLE_ENDIAN);
@@ -179,7 +171,7 @@ public final class CommandReader {
         return value.length() > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : ApplyStatus.OK;
     }
 
-    /** Get and delete have one layout. */
+    /** Decodes a get or a delete, which have the same layout. */
     private int keyOnly(final DirectBuffer buffer, final int block) {
         tableId = buffer.getInt(block + GetDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         return reader.next(key) ? checkKey(key, keyBytesMax) : ApplyStatus.MALFORMED;

@@ -5,8 +5,8 @@ import io.cairn.fsm.codec.DeleteRangeDecoder;
 import org.agrona.ExpandableArrayBuffer;
 
 /**
- * Rewrites a key-value command that took effect into an equivalent one for readers of the change stream. A rewritten command is valid until the next
- * call. One thread.
+ * Rewrites an applied key-value command into an equivalent one for change stream consumers. Each method re-wraps its {@code command} argument over
+ * the result, which is valid until the next call. Not thread-safe.
  */
 public final class CommandRewriter {
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
@@ -16,10 +16,9 @@ public final class CommandRewriter {
     private final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer();
 
     /**
-     * Replaces a range delete with a limit by one of exactly the range that it removed. Other commands stay as they are.
+     * Replaces a range delete that has a key limit with a delete of exactly the range that it removed. Other commands are unchanged.
      *
-     * @param command is moved to the result.
-     * @param details of its entry, as {@link ChangeDetails} encodes them.
+     * @param details the encoded {@link ChangeDetails} of the command's log entry.
      */
     public void narrowRange(final Bytes command, final Bytes details) {
         final int item = ChangeDetails.find(details, details.offset(), ChangeDetails.RANGE_END);
@@ -32,11 +31,10 @@ public final class CommandRewriter {
     }
 
     /**
-     * Replaces the expiry times in a batch by times to live, which readers of every release know, and leaves out its conditions. Other commands stay
-     * as they are.
+     * Converts the absolute expiry times in a batch to TTLs, which consumers of every release can decode, and drops that batch's conditions. Other
+     * commands are unchanged.
      *
-     * @param command     is moved to the result.
-     * @param timestampMs log time of its entry.
+     * @param timestampMs the log time of the command's entry.
      */
     public void resolveExpiries(final Bytes command, final long timestampMs) {
         if (read(command) == BatchDecoder.TEMPLATE_ID && reader.batch().hasExpiryTimes()) {
@@ -46,11 +44,10 @@ public final class CommandRewriter {
     }
 
     /**
-     * Makes a command readable for a client of feature level 0, which would silently skip a batch that it cannot decode. Conditions have held, so
-     * they can be left out.
+     * Rewrites a command for a client at feature level 0, which would silently skip a batch that it cannot decode. The batch's conditions were met,
+     * so they can be dropped.
      *
-     * @param command is moved to the result.
-     * @return false if it has operations that such a client does not know, or keys that are too long for it.
+     * @return false if the command has operations or key lengths that such a client does not support.
      */
     public boolean downgrade(final Bytes command) {
         final int templateId = baseReader.read(command.buffer(), command.offset(), command.length(), Limits.VALUE_BYTES_CAP);

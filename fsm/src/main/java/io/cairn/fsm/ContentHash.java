@@ -5,9 +5,10 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * A 64-bit hash of a stream of bytes that does not depend on how the stream was cut: eight bytes at a time, each step a bijection of the state
- * (xor, multiplication by an odd constant, xor-shift), so that two streams that differ in one word never meet in the next step. Not cryptographic: it
- * compares replicas, it does not resist somebody who wants two states to look alike. One thread.
+ * A streaming 64-bit hash whose result does not depend on how the input is split across calls. Not thread-safe.
+ *
+ * <p>Each step consumes eight bytes and is a bijection of the state (xor, multiplication by an odd constant, xor-shift), so two inputs that differ in
+ * only one word never collide. The hash is meant for comparing replicas. It is not cryptographic and does not resist deliberate collisions.
  */
 public final class ContentHash {
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
@@ -18,16 +19,12 @@ public final class ContentHash {
     private int tailBits;
     private long length;
 
-    /** Empty. */
+    /** Creates a hash with no input. */
     public ContentHash() {
         reset();
     }
 
-    /**
-     * Empties it.
-     *
-     * @return this.
-     */
+    /** Discards all input. */
     public ContentHash reset() {
         state = SEED;
         tail = 0;
@@ -36,22 +33,12 @@ public final class ContentHash {
         return this;
     }
 
-    /**
-     * Adds a number.
-     *
-     * @param word to add.
-     */
+    /** Adds a 64-bit word to the hash. */
     public void add(final long word) {
         state = step(state, word);
     }
 
-    /**
-     * Adds bytes of a field; {@link #endField()} closes it.
-     *
-     * @param buffer of the bytes.
-     * @param offset of the first.
-     * @param bytes  how many.
-     */
+    /** Adds bytes to the current field. Call {@link #endField()} after the field's last bytes. */
     public void add(final DirectBuffer buffer, final int offset, final int bytes) {
         length += bytes;
         int i = 0;
@@ -68,7 +55,7 @@ public final class ContentHash {
         }
     }
 
-    /** Closes a field: its length counts, so that two fields never run into each other. */
+    /** Ends the current field and hashes its length, so that field boundaries affect the result. */
     public void endField() {
         if (tailBits != 0) {
             state = step(state, tail);
@@ -79,12 +66,12 @@ public final class ContentHash {
         length = 0;
     }
 
-    /** @return the hash of what was added. */
+    /** Returns the hash of the words and completed fields added so far. */
     public long value() {
         return mix(state);
     }
 
-    /** A bijection that spreads every bit over all others. */
+    /** A bijective finalizer in which every input bit affects every output bit. */
     static long mix(final long value) {
         long hash = (value ^ value >>> 33) * 0xFF51AFD7ED558CCDL;
         hash = (hash ^ hash >>> 33) * 0xC4CEB9FE1A85EC53L;

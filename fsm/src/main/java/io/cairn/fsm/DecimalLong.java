@@ -4,22 +4,16 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * A 64-bit integer as decimal ASCII: an optional minus sign and 1 to 19 digits. Numbers are stored so, because a get then shows them to a person.
+ * Parses and formats a 64-bit integer as decimal ASCII: an optional minus sign and 1 to 19 digits. Counters are stored in this form so that a get
+ * returns a human-readable value.
  */
 final class DecimalLong {
-    /** Longest form in bytes. */
+    /** The maximum encoded length in bytes, including the sign. */
     static final int LENGTH_MAX = 20;
 
     private long value;
 
-    /**
-     * Parses.
-     *
-     * @param buffer of the digits.
-     * @param offset of the first byte.
-     * @param length in bytes.
-     * @return false when this is not such a number; {@link #value()} is unchanged then.
-     */
+    /** Parses a number into {@link #value()}. If the bytes are not a valid number, returns false and leaves the value unchanged. */
     boolean parse(final DirectBuffer buffer, final int offset, final int length) {
         if (length == 0 || length > LENGTH_MAX) {
             return false;
@@ -38,7 +32,7 @@ final class DecimalLong {
             }
             magnitude = magnitude * 10 - digit;
         }
-        // Nineteen digits fit into 64 bits only below 2^63, and a sum of negative digits that passed it has turned positive.
+        // The digits are accumulated as a negative number, so a 19-digit magnitude above 2^63 has overflowed to a positive one.
         if (magnitude > 0 || !negative && magnitude == Long.MIN_VALUE) {
             return false;
         }
@@ -50,14 +44,7 @@ final class DecimalLong {
         return value;
     }
 
-    /**
-     * Writes a number.
-     *
-     * @param number to write.
-     * @param buffer to write to.
-     * @param offset of the first byte.
-     * @return its length in bytes.
-     */
+    /** Writes a number as decimal ASCII and returns its length in bytes. */
     static int write(final long number, final MutableDirectBuffer buffer, final int offset) {
         return buffer.putLongAscii(offset, number);
     }

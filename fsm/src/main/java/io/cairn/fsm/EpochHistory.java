@@ -1,32 +1,34 @@
 package io.cairn.fsm;
 
 /**
- * In which epoch the state was frozen as of which entry. It outlives the pins: what was changed behind an entry is found by the epochs of the
- * pages that are there now, and nothing of the old state is needed for it. Bounded: where it is full every other one of the older half goes, so
- * that it reaches far back, in ever wider steps; a wider step costs bytes and is never wrong. Owner: the Applier.
+ * Maps log indexes to the epochs that were frozen at those indexes. The changes since a log entry can then be found from the epochs of the current
+ * pages, without keeping the old state pinned. Owned by the Applier thread.
+ *
+ * <p>The history is bounded. When it is full, every second record in the older half is dropped, so it reaches far back with decreasing resolution. A
+ * coarser record can only make the set of changed pages larger; it never hides a change.
  */
 public final class EpochHistory {
-    /** Moments kept. */
+    /** The maximum number of (index, epoch) records. */
     static final int CAPACITY = 1_024;
 
     private final long[] indexes = new long[CAPACITY];
     private final long[] epochs = new long[CAPACITY];
     private int count;
 
-    /** Blank: nothing was frozen. */
+    /** Creates an empty history. */
     public EpochHistory() {
     }
 
-    /** Another state, with other pages. */
+    /** Discards all records. Call this when the state is replaced, because the new state's epochs are unrelated. */
     public void clear() {
         count = 0;
     }
 
     /**
-     * The state was frozen.
+     * Records that the state was frozen.
      *
-     * @param index last entry it includes; not below the one before.
-     * @param epoch of the frozen root.
+     * @param index the last log entry in the frozen state; must not be less than in the previous call.
+     * @param epoch the epoch of the frozen root; must be greater than in the previous call.
      */
     public void add(final long index, final long epoch) {
         if (count > 0 && (index < indexes[count - 1] || epoch <= epochs[count - 1])) {
@@ -58,22 +60,15 @@ public final class EpochHistory {
     }
 
     /**
-     * Whatever changed behind an entry is in pages newer than this.
-     *
-     * @param index of the entry.
-     * @return the epoch frozen at that entry, or at the nearest one before it; 0 when none is known.
+     * Returns the last recorded epoch that was frozen at or before a log index, or 0 if there is none. Every change after that index is in a page
+     * with a later epoch.
      */
     public long epochAt(final long index) {
         final int at = floor(index);
         return at < 0 ? 0 : epochs[at];
     }
 
-    /**
-     * As of which entry the epoch of {@link #epochAt} is.
-     *
-     * @param index of the entry.
-     * @return that entry or one before it; -1 when none is known.
-     */
+    /** Returns the log index at which the epoch from {@link #epochAt} was frozen, which is at most {@code index}, or -1 if there is none. */
     public long indexAt(final long index) {
         final int at = floor(index);
         return at < 0 ? -1 : indexes[at];

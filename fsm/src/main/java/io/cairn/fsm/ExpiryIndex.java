@@ -12,15 +12,18 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Keys ordered by the log time at which they expire, in a reserved table:
+ * An index of keys ordered by the log time at which they expire, stored in a reserved table:
+ *
  * <pre>
  *   key   | i64 expiryMs, big-endian | i64 expiryId, big-endian |
  *   value | i32 tableId, little-endian | key bytes ... |
  * </pre>
- * The id is that of the command that set the expiry: entry index × 4,096 + position in its batch; so a row always belongs to one value. A row whose
- * value was removed in bulk (delete-range, a dropped table) changes nothing when it is due, unless the {@link ExpirySweep} removes it first.
- * <p>
- * {@link #evict} takes a bounded number of rows per entry. Owner: the Applier.
+ *
+ * <p>The expiry id identifies the command that set the expiry (entry index × 4,096 + position in the batch), so each row belongs to one value. A
+ * range delete or a dropped table can leave stale rows. A stale row has no effect when it becomes due, and the {@link ExpirySweep} may remove it
+ * earlier.
+ *
+ * <p>{@link #evict} processes a bounded number of rows per log entry. Owned by the Applier thread.
  */
 final class ExpiryIndex {
     static final int ROW_KEY_LENGTH = Long.BYTES + Long.BYTES;
@@ -35,7 +38,7 @@ final class ExpiryIndex {
     private final UnsafeBuffer rowKey = new UnsafeBuffer(new byte[ROW_KEY_LENGTH]);
     private final UnsafeBuffer row = new UnsafeBuffer(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
     private final Bytes rowValue = new Bytes();
-    /** No row is due before this; it may be early, never late. */
+    /** A lower bound on the earliest expiry time in the index. */
     private long nextMs;
 
     ExpiryIndex(final Tables tables) {
@@ -58,7 +61,7 @@ final class ExpiryIndex {
         return sweep.rowCount();
     }
 
-    /** @return no row is due before this. */
+    /** Returns a lower bound on the earliest expiry time in the index. */
     long nextMs() {
         return nextMs;
     }
@@ -67,7 +70,7 @@ final class ExpiryIndex {
         return nextMs <= timestampMs;
     }
 
-    /** @return number of rows that are due, counted up to a limit. */
+    /** Counts the index rows whose expiry time has been reached, stopping at {@code limit}. */
     int countDue(final long timestampMs, final int limit) {
         int count = 0;
         boolean isOn = isDue(timestampMs) && cursor.seekFirst();
@@ -78,7 +81,7 @@ final class ExpiryIndex {
         return count;
     }
 
-    /** @return number of keys of one table that have expired but are not evicted yet. Reads only the rows of the index that are due. */
+    /** Counts the keys of one table that have expired but have not been evicted yet. Reads only the index rows that are due. */
     static long countExpired(final BTreeCursor index, final int treeId, final ReadTable table, final long timestampMs) {
         final ExpandableArrayBuffer row = new ExpandableArrayBuffer();
         final ValueView value = new ValueView();
@@ -96,10 +99,10 @@ final class ExpiryIndex {
     }
 
     /**
-     * Counts the keys of a range that have expired but are not evicted yet, from the rows that are due.
+     * Counts the keys in a range that have expired but have not been evicted yet. Reads only the index rows that are due.
      *
-     * @param to end, exclusive; empty: after the last key.
-     * @return their number, or -1 when so many rows are due that looking at the range itself may be cheaper.
+     * @param to the exclusive end of the range, or empty for no upper bound.
+     * @return the count, or -1 if so many rows are due that scanning the range itself may be cheaper.
      */
     long countExpired(final BTree tree, final Bytes from, final Bytes to, final long timestampMs) {
         long count = 0;
@@ -144,10 +147,8 @@ final class ExpiryIndex {
     }
 
     /**
-     * Removes keys that are due, at most {@link Limits#EXPIRIES_PER_ENTRY_MAX} and fewer if they are long, earliest first.
-     *
-     * @param entry      gives the log time, and takes the keys that are removed.
-     * @param userTables to remove from.
+     * Evicts keys that have expired at the entry's log time, earliest first, and records them in the entry's change details. Evicts at most
+     * {@link Limits#EXPIRIES_PER_ENTRY_MAX} keys, or fewer if the keys are long.
      */
     void evict(final LogEntry entry, final UserTables userTables) {
         int keyBytes = 0;
@@ -164,7 +165,10 @@ final class ExpiryIndex {
         }
     }
 
-    /** Removes the key unless its value has another expiry by now. Two rows of one expiry time may name one value: it is due by either. */
+    /**
+     * Removes the key unless its expiry time has changed since the index row was written. The expiry id is not compared: if two rows have the same
+     * key and expiry time, either may evict the value.
+     */
     private void evictKey(final long expiryMs, final UserTables userTables, final int keyLength, final ChangeDetails details) {
         final BTree tree = userTables.treeById(row.getInt(0, LITTLE_ENDIAN));
         if (tree == null || !tree.find(row, Integer.BYTES, keyLength, view)) {

@@ -9,17 +9,20 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Removes the rows of the {@link ExpiryIndex} whose keys went with a range or a table, from feature level 2 on. Such a removal does not read its
- * keys, so it only counts them as suspects. Once they amount to a quarter of the index, a pass checks every row, a few in each tick. So a removed key
- * costs at most four lookups, and between passes less than a quarter of the rows are stale.
- * <p>
- * A pass runs from the latest expiry to the earliest, away from the rows that writers add. Its progress is replicated state, in the last row of the
- * index, so a member that restarts or installs a snapshot continues as the others do:
+ * Removes the stale {@link ExpiryIndex} rows that range deletes and dropped tables leave, from feature level 2 on. Those operations do not read the
+ * keys that they remove, so they only add the number of keys to a count of possibly stale rows ("suspects"). When that count reaches a quarter of the
+ * index, a pass checks every row, a few per tick. Each removed key therefore costs at most four lookups, and less than a quarter of the rows are
+ * stale between passes.
+ *
+ * <p>A pass runs from the latest expiry time to the earliest, moving away from the rows that writers add. Its progress is replicated in the last row
+ * of the index, so a member that restarts or installs a snapshot continues at the same position as the others:
+ *
  * <pre>
  *   key   | i64 2^63 - 1 | i64 0 |
  *   value | i64 suspects, little-endian | key of the last row checked, only during a pass |
  * </pre>
- * An index with rows but without this one was written below level 2, and gets one pass. Owner: the Applier.
+ *
+ * <p>A non-empty index without this progress row was written below level 2 and gets one pass. Owned by the Applier thread.
  */
 final class ExpirySweep {
     private static final int FEATURE_LEVEL = 2;
@@ -36,7 +39,10 @@ final class ExpirySweep {
     private boolean hasProgressRow;
     private boolean isInPass;
     private long suspects;
-    /** By the last entry. False after a restore, which only delays the request for ticks. */
+    /**
+     * True if the last applied entry's feature level enables the sweep. After a restore it is false until the next entry, which only delays the
+     * request for ticks.
+     */
     private boolean isEnabled;
 
     ExpirySweep(final BTree rows) {
@@ -49,22 +55,22 @@ final class ExpirySweep {
         suspects = hasProgressRow ? progress.getLong(0, LITTLE_ENDIAN) : 0;
     }
 
-    /** Before anything else of an entry. */
+    /** Enables or disables the sweep according to the entry's feature level. Must be called before the entry has any other effect. */
     void onEntry(final LogEntry entry) {
         isEnabled = entry.featureLevel() >= FEATURE_LEVEL;
     }
 
-    /** @return rows of the index that name a key. */
+    /** Returns the number of rows in the expiry index, excluding the progress row. */
     long rowCount() {
         return rows.size() - (hasProgressRow ? 1 : 0);
     }
 
-    /** @return whether a tick has rows to check. */
+    /** Returns true if a sweep pass is in progress or should start at the next tick. */
     boolean isDue() {
         return isEnabled && rowCount() > 0 && (!hasProgressRow || isInPass || suspects * ROWS_PER_SUSPECT >= rowCount());
     }
 
-    /** An empty index has no stale rows, whatever was removed before. */
+    /** Called before a row is added to the expiry index. Resets the sweep if the index is empty, since it then has no stale rows. */
     void beforeAdd() {
         if (isEnabled && rowCount() == 0 && (!hasProgressRow || isInPass || suspects != 0)) {
             isInPass = false;
@@ -73,7 +79,7 @@ final class ExpirySweep {
         }
     }
 
-    /** Keys were removed without a look at their expiries. */
+    /** Records that {@code keys} keys were deleted without removing their expiry index rows, which may now be stale. */
     void suspect(final long keys) {
         if (isEnabled && hasProgressRow && keys > 0 && rowCount() > 0) {
             suspects = Math.min(suspects + keys, rowCount());
@@ -81,7 +87,7 @@ final class ExpirySweep {
         }
     }
 
-    /** Checks as many rows as an entry may evict, if a pass is due. */
+    /** Starts or continues a pass if one is due. Checks at most as many rows as one log entry may evict. */
     void tick(final UserTables tables) {
         if (!isDue()) {
             return;
@@ -106,7 +112,7 @@ final class ExpirySweep {
         store();
     }
 
-    /** The key may exist again, with another expiry or none. */
+    /** Returns true if the current index row is stale: its key no longer exists, or has been rewritten with a different expiry or none. */
     private boolean isStale(final UserTables tables, final int keyLength) {
         final BTree tree = tables.treeById(row.getInt(0, LITTLE_ENDIAN));
         return tree == null || !tree.find(row, Integer.BYTES, keyLength, view) ||

@@ -10,19 +10,20 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Finds out whether every increment of a batch will succeed, before the batch changes anything. An increment sees the operations before it, so this
- * is a dry run that tracks the number each operation leaves under its key. Allocates only to grow to the largest batch. Owner: the Applier.
+ * Checks that every increment in a batch will succeed, before the batch modifies the state. An increment sees the effects of earlier operations in
+ * the batch, so this class does a dry run that tracks each key's numeric value. It allocates only for a batch that is larger than any before. Owned
+ * by the Applier thread.
  */
 final class IncrementChecker {
     private final UserTables tables;
     private final List<Step> steps = new ArrayList<>();
     private final List<Step> rangeDeletes = new ArrayList<>();
-    /** Hash chains over the operations on single keys, newest first. */
+    /** A chained hash table of the batch's single-key operations, with the newest operation first in each chain. */
     private final Step[] buckets = new Step[Limits.BATCH_OPERATIONS_MAX];
     private final DecimalLong decimal = new DecimalLong();
     private final ValueView view = new ValueView();
 
-    /** One operation, and what it leaves under its key. An absent key counts as 0. */
+    /** One operation of the batch and the numeric value of its key afterwards. An absent key counts as 0. */
     private static final class Step {
         private final Bytes key = new Bytes();
         private final Bytes end = new Bytes();
@@ -45,7 +46,7 @@ final class IncrementChecker {
         this.tables = tables;
     }
 
-    /** @return {@link ApplyStatus#OK}, or the status of the first increment that would fail. The batch's tables must exist. */
+    /** Returns {@link ApplyStatus#OK}, or the error status of the first increment that would fail. All tables that the batch refers to must exist. */
     int check(final BatchReader batch, final long timestampMs) {
         final int bucketCount = BitUtil.findNextPositivePowerOfTwo(batch.operations());
         Arrays.fill(buckets, 0, bucketCount, null);
@@ -91,7 +92,7 @@ final class IncrementChecker {
         return step;
     }
 
-    /** Takes the value from the last operation that touched the key, or else from the table. */
+    /** Loads the key's value from the last earlier operation in the batch that affected it, or from the table if there is none. */
     private void loadPrevious(final Step step, final long timestampMs) {
         final Bytes key = step.key;
         Step previous = step.older;

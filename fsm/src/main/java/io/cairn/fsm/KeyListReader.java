@@ -7,8 +7,8 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Reads the keys of a query for many: first {@link #check}, which walks all of them, then one after the other, as often as needed. A flyweight of one
- * thread.
+ * A flyweight that decodes the keys of a multi-get query. Call {@link #check} first to validate all keys; they can then be iterated any number of
+ * times. Not thread-safe.
  */
 final class KeyListReader {
     private static final int KEY_BLOCK = GetManyDecoder.KeysDecoder.sbeBlockLength();
@@ -22,13 +22,9 @@ final class KeyListReader {
     private int block;
 
     /**
-     * Takes the keys and checks every length and limit.
+     * Wraps the list of keys that starts at offset {@code at}, and validates every length and limit.
      *
-     * @param source      of the message.
-     * @param at          offset of the group.
-     * @param sourceEnd   of the message.
-     * @param keyBytesMax longest key.
-     * @return limit behind the last key, or a negative status.
+     * @return the offset just past the last key, or a negative {@link ApplyStatus}.
      */
     int check(final DirectBuffer source, final int at, final int sourceEnd, final int keyBytesMax) {
         buffer = source;
@@ -60,7 +56,7 @@ final class KeyListReader {
         return count;
     }
 
-    /** Before the first key again; the same keys as another reader has, where that one is given. */
+    /** Positions this reader before the first key of the list that {@code other} has validated. */
     void first(final KeyListReader other) {
         buffer = other.buffer;
         offset = other.offset;

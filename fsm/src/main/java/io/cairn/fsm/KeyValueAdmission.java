@@ -12,25 +12,29 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * What is known about a command before it is logged: whether it may be, and what it may cost. Pure. Owner: the admitting thread.
+ * Validates key-value commands before they are logged and estimates their cost in pages and ticks. The results do not depend on the state. Owned by
+ * the Sequencer thread.
  */
 final class KeyValueAdmission {
-    /** A leaf and its sibling to copy, and one to split into, per key that is set; inner and shared pages are the headroom's business. */
+    /**
+     * Pages reserved per written key: copies of its leaf and a sibling, and a new leaf for a split. The admission headroom covers branch pages and
+     * shared overflow pages.
+     */
     private static final int PAGES_PER_KEY = 3;
-    /** More where keys are so long that few of them share an inner page. */
+    /** Pages reserved per long key. This is higher because few long keys fit in a branch page. */
     private static final int PAGES_PER_LONG_KEY = 8;
     private static final int LONG_KEY_BYTES = 128;
-    /** Beside the key itself: rows of the expiry index that come and go, and the reply that a session keeps. */
+    /** Extra pages reserved per command, for changes to the expiry index and for the session's cached reply. */
     private static final int PAGES_BESIDE = 6;
-    /** The leaf of the expiry index that loses a row, and its sibling. */
+    /** Pages reserved for removing an expiry index row: copies of its leaf and a sibling. */
     private static final int PAGES_PER_REMOVED_EXPIRY = 2;
-    /** More than the slot and the headers of an entry. */
+    /** An upper bound on the bytes that an entry's slot and headers take in a leaf. */
     private static final int ENTRY_OVERHEAD_BYTES = 48;
-    /** Copies of a path at either end of a removed range, and of the expiry index. */
+    /** Pages reserved per range delete: copies of the root-to-leaf paths at both ends of the range, and of expiry index pages. */
     private static final int PAGES_PER_RANGE = 160;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
-    /** Takes only the keys that fit into a page, as feature level 0 does. */
+    /** Detects keys that feature level 0 does not support, by accepting only keys that fit in a page. */
     private final CommandReader baseReader;
     private final int shortKeyBytesMax;
     private final int valueBytesMax;
@@ -51,7 +55,10 @@ final class KeyValueAdmission {
         return Math.min(templateId, ApplyStatus.OK);
     }
 
-    /** The command was accepted before, so its first length is where it says and within the message: all but batches need no second decoding. */
+    /**
+     * Implements {@link StateMachine#pagesBound}. The command has already been validated, so its key length can be read directly; only batches are
+     * decoded again.
+     */
     int pagesBound(final DirectBuffer command, final int offset, final int length) {
         final int templateId = command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
         switch (templateId) {
@@ -66,7 +73,10 @@ final class KeyValueAdmission {
         }
     }
 
-    /** What a command adds to the state, rather than what it may copy. For a batch: twice its bytes, and the pages of its long keys. */
+    /**
+     * Estimates the pages that a command adds to the state, as opposed to those that it may copy. A batch is estimated at twice its bytes, plus a
+     * page for each long key.
+     */
     int pagesGrowth(final DirectBuffer command, final int offset, final int length) {
         final int bound = pagesBound(command, offset, length);
         if (bound < 0 || !readBatch(command, offset, length)) {
@@ -106,7 +116,7 @@ final class KeyValueAdmission {
         return isBatch && (reader.batch().hasCountConditions() || !reader.batch().hasOnlyPutsAndDeletes()) ? 1 : 0;
     }
 
-    /** @return false, without decoding it, for any other command. */
+    /** Decodes the command if it is a batch. Returns false for an invalid batch, and for any other command without decoding it. */
     private boolean readBatch(final DirectBuffer command, final int offset, final int length) {
         return command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) == BatchDecoder.TEMPLATE_ID &&
             reader.read(command, offset, length, valueBytesMax) >= 0;
@@ -141,7 +151,10 @@ final class KeyValueAdmission {
         return command.getInt(offset + MessageHeaderDecoder.ENCODED_LENGTH + block, LITTLE_ENDIAN);
     }
 
-    /** A key that does not fit into a page has a chain, and so may the separator that its insertion makes. */
+    /**
+     * Returns the pages needed to insert a key. A key that does not fit in a page needs an overflow chain, and a leaf split may need a second chain
+     * for the separator.
+     */
     private int keyPages(final int keyBytes) {
         return leafPages(keyBytes) + (keyBytes > shortKeyBytesMax ? 2 * valuePages(keyBytes) : 0);
     }
@@ -150,7 +163,10 @@ final class KeyValueAdmission {
         return keyBytes > LONG_KEY_BYTES ? PAGES_PER_LONG_KEY : PAGES_PER_KEY;
     }
 
-    /** Overflow pages lose a header each; three quarters of a page is less than any of them holds. */
+    /**
+     * Returns an upper bound on the overflow pages for a value. Even with its header, each overflow page holds more than three quarters of the page
+     * size.
+     */
     private int valuePages(final int valueBytes) {
         return valueBytes < pageSize / 4 ? 0 : 1 + valueBytes / (pageSize * 3 / 4);
     }

@@ -11,8 +11,9 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Builds an atomic batch in a caller's buffer: first the conditions, then the operations, then {@link #length()}. All operations take effect, in
- * order, if all conditions hold before the first of them; else none does. Allocates nothing; belongs to one thread.
+ * Encodes an atomic batch into the caller's buffer. Call {@link #begin}, add the conditions, add the operations, and finish with {@link #length()}.
+ * If all conditions hold in the state before the batch, all operations take effect in order; otherwise none does. Table id 0 is the default table.
+ * Does not allocate, and is not thread-safe.
  */
 public final class KeyValueBatch {
     private static final int COUNT_OFFSET = GroupSizeEncodingEncoder.numInGroupEncodingOffset();
@@ -28,11 +29,9 @@ public final class KeyValueBatch {
     private int operations;
 
     /**
-     * Begins a batch.
+     * Starts a new batch at {@code offset}.
      *
-     * @param target to encode into; must hold what is added, see {@link #entryBound}.
-     * @param offset in the target.
-     * @return this.
+     * @param target must have room for all conditions and operations; see {@link #entryBound}.
      */
     public KeyValueBatch begin(final MutableDirectBuffer target, final int offset) {
         this.target = target;
@@ -46,72 +45,29 @@ public final class KeyValueBatch {
         return this;
     }
 
-    /**
-     * Bytes that suffice for one condition or operation.
-     *
-     * @param keyAndValueBytes sum of the lengths of its key and value.
-     * @return bytes.
-     */
+    /** Returns an upper bound on the encoded length of one condition or operation, given the combined length of its key and value. */
     public static int entryBound(final int keyAndValueBytes) {
         return 24 + keyAndValueBytes;
     }
 
-    /**
-     * Demands that a key is not there.
-     *
-     * @param tableId   0 for the default table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key does not exist. */
     public KeyValueBatch ifAbsent(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
         return condition(ConditionType.ABSENT, tableId, key, keyOffset, keyLength, key, 0, 0);
     }
 
-    /**
-     * Demands that a key is there.
-     *
-     * @param tableId   0 for the default table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key exists. */
     public KeyValueBatch ifPresent(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
         return condition(ConditionType.PRESENT, tableId, key, keyOffset, keyLength, key, 0, 0);
     }
 
-    /**
-     * Demands that a key has a value.
-     *
-     * @param tableId        0 for the default table.
-     * @param key            buffer of the key.
-     * @param keyOffset      of the key.
-     * @param keyLength      in bytes.
-     * @param expected       buffer of the value.
-     * @param expectedOffset of the value.
-     * @param expectedLength in bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key exists and has the expected value. */
     public KeyValueBatch ifEqual(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
         final DirectBuffer expected, final int expectedOffset, final int expectedLength) {
         return condition(ConditionType.EQUAL, tableId, key, keyOffset, keyLength, expected, expectedOffset, expectedLength);
     }
 
-    /**
-     * Demands that a key is absent or has another value.
-     *
-     * @param tableId        0 for the default table.
-     * @param key            buffer of the key.
-     * @param keyOffset      of the key.
-     * @param keyLength      in bytes.
-     * @param expected       buffer of the value.
-     * @param expectedOffset of the value.
-     * @param expectedLength in bytes.
-     * @return this.
-     */
+    /** Adds the condition that a key is absent or has a value other than {@code expected}. */
     public KeyValueBatch ifNotEqual(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
         final DirectBuffer expected, final int expectedOffset, final int expectedLength) {
@@ -119,17 +75,8 @@ public final class KeyValueBatch {
     }
 
     /**
-     * Demands that a range holds exactly this many keys. Expired keys do not count.
-     *
-     * @param tableId    0 for the default table.
-     * @param from       buffer of the first key, inclusive.
-     * @param fromOffset of that key.
-     * @param fromLength in bytes; 0: no lower bound.
-     * @param to         buffer of the end key, exclusive.
-     * @param toOffset   of that key.
-     * @param toLength   in bytes; 0: no upper bound.
-     * @param count      expected number of keys.
-     * @return this.
+     * Adds the condition that the range from {@code from} (inclusive) to {@code to} (exclusive) contains exactly {@code count} unexpired keys. A
+     * bound of length 0 leaves that end of the range open.
      */
     public KeyValueBatch ifCount(
         final int tableId, final DirectBuffer from, final int fromOffset, final int fromLength,
@@ -139,17 +86,9 @@ public final class KeyValueBatch {
     }
 
     /**
-     * Demands that a key has a value and an expiry.
+     * Adds the condition that a key has both the expected value and the expected expiry time.
      *
-     * @param tableId        0 for the default table.
-     * @param key            buffer of the key.
-     * @param keyOffset      of the key.
-     * @param keyLength      in bytes.
-     * @param expected       buffer of the value.
-     * @param expectedOffset of the value.
-     * @param expectedLength in bytes.
-     * @param expiryMs       log time at which it expires; {@link Long#MAX_VALUE}: never.
-     * @return this.
+     * @param expiryMs the expected expiry in log time, or {@link Long#MAX_VALUE} for a key that never expires.
      */
     public KeyValueBatch ifEqual(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
@@ -158,7 +97,7 @@ public final class KeyValueBatch {
         return fillExpected(expiryMs, expected, expectedOffset, expectedLength);
     }
 
-    /** Fills in the empty value of the condition that was just appended. */
+    /** Writes a number followed by bytes as the operand of the last condition, which was appended with an empty operand. */
     private KeyValueBatch fillExpected(final long number, final DirectBuffer bytes, final int offset, final int length) {
         target.putInt(limit - Integer.BYTES, Long.BYTES + length, LITTLE_ENDIAN);
         target.putLong(limit, number, LITTLE_ENDIAN);
@@ -168,17 +107,9 @@ public final class KeyValueBatch {
     }
 
     /**
-     * Sets a key to a value.
+     * Adds an operation that sets a key to a value.
      *
-     * @param tableId     0 for the default table.
-     * @param key         buffer of the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   in bytes.
-     * @param value       buffer of the value.
-     * @param valueOffset of the value.
-     * @param valueLength in bytes.
-     * @param ttlMs       milliseconds of log time until the key expires; 0: never.
-     * @return this.
+     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
      */
     public KeyValueBatch put(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
@@ -187,17 +118,9 @@ public final class KeyValueBatch {
     }
 
     /**
-     * Sets a key that expires at a given log time. If that time has passed, the key is removed.
+     * Adds a put with an absolute expiry time. If that time has already passed when the batch is applied, the key is deleted instead.
      *
-     * @param tableId     0 for the default table.
-     * @param key         buffer of the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   in bytes.
-     * @param value       buffer of the value.
-     * @param valueOffset of the value.
-     * @param valueLength in bytes.
-     * @param expiryMs    log time at which it expires; {@link Long#MAX_VALUE}: never.
-     * @return this.
+     * @param expiryMs the log time at which the key expires, or {@link Long#MAX_VALUE} for no expiry.
      */
     public KeyValueBatch putUntil(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
@@ -205,44 +128,22 @@ public final class KeyValueBatch {
         return operation(OperationType.PUT_UNTIL, tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, expiryMs);
     }
 
-    /**
-     * Removes a key; it may be absent.
-     *
-     * @param tableId   0 for the default table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return this.
-     */
+    /** Adds an operation that deletes a key, if it exists. */
     public KeyValueBatch delete(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
         return operation(OperationType.DELETE, tableId, key, keyOffset, keyLength, key, 0, 0, 0);
     }
 
     /**
-     * Adds to a decimal 64-bit integer; an absent key counts as 0. If the value is not a number or the sum overflows, the whole batch fails.
-     *
-     * @param tableId   0 for the default table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @param delta     to add.
-     * @return this.
+     * Adds an operation that adds {@code delta} to a key's value, a decimal 64-bit integer. An absent key counts as 0. If the value is not a number
+     * or the sum overflows, the entire batch fails.
      */
     public KeyValueBatch increment(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength, final long delta) {
         return operation(OperationType.INCREMENT, tableId, key, keyOffset, keyLength, key, 0, 0, delta);
     }
 
     /**
-     * Removes all keys of a range.
-     *
-     * @param tableId    0 for the default table.
-     * @param from       buffer of the first key, inclusive.
-     * @param fromOffset of that key.
-     * @param fromLength in bytes; 0: no lower bound.
-     * @param to         buffer of the end key, exclusive.
-     * @param toOffset   of that key.
-     * @param toLength   in bytes; 0: no upper bound.
-     * @return this.
+     * Adds an operation that deletes all keys from {@code from} (inclusive) to {@code to} (exclusive). A bound of length 0 leaves that end of the
+     * range open.
      */
     public KeyValueBatch deleteRange(
         final int tableId, final DirectBuffer from, final int fromOffset, final int fromLength,
@@ -250,11 +151,7 @@ public final class KeyValueBatch {
         return operation(OperationType.DELETE_RANGE, tableId, from, fromOffset, fromLength, to, toOffset, toLength, 0);
     }
 
-    /**
-     * Ends the batch.
-     *
-     * @return encoded length in bytes.
-     */
+    /** Finishes the batch and returns its encoded length in bytes. */
     public int length() {
         if (operationsOffset == 0) {
             beginOperations();

@@ -19,14 +19,16 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * Encodes commands and queries of the key-value machine ({@code kv-command.xml}) into a caller's buffer, allocating nothing. Every method returns the
- * encoded length in bytes and checks no limit: that is {@link StateMachine#validate}'s business; {@link #lengthBound} tells how much room is needed.
- * An instance holds its flyweights and belongs to one thread. Batches are built by {@link KeyValueBatch}.
+ * Encodes the commands and queries of the key-value machine ({@code kv-command.xml}) into the caller's buffer. Use {@link KeyValueBatch} for batches.
+ * Does not allocate, and is not thread-safe.
+ *
+ * <p>Each {@code encode} method writes to {@code target} at {@code offset} and returns the encoded length in bytes; {@link #lengthBound} gives the
+ * space needed. Table id 0 is the default table. Limits are not checked here but by {@link StateMachine#validate}.
  */
 public final class KeyValueCommands {
-    /** Id of the table that is always there. */
+    /** The id of the default table, which always exists. */
     public static final int DEFAULT_TABLE = 0;
-    /** Room that any command or query but a batch needs beyond its keys and values. */
+    /** An upper bound on the bytes that a command or query, other than a batch, needs in addition to its keys and values. */
     public static final int OVERHEAD_BYTES = 64;
 
     private final MessageHeaderEncoder header = new MessageHeaderEncoder();
@@ -44,30 +46,15 @@ public final class KeyValueCommands {
     private final ListTablesEncoder listTables = new ListTablesEncoder();
     private final CountEncoder count = new CountEncoder();
 
-    /**
-     * Bytes that suffice for a command or query but a batch.
-     *
-     * @param keyAndValueBytes sum of the lengths of its keys and values.
-     * @return bytes.
-     */
+    /** Returns an upper bound on the encoded length of a command or query other than a batch, given the combined length of its keys and values. */
     public static int lengthBound(final int keyAndValueBytes) {
         return OVERHEAD_BYTES + keyAndValueBytes;
     }
 
     /**
-     * Set a key to a value.
+     * Encodes a command that sets a key to a value.
      *
-     * @param target      to encode into.
-     * @param offset      in the target.
-     * @param tableId     0 for the default table.
-     * @param key         buffer of the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   in bytes.
-     * @param value       buffer of the value.
-     * @param valueOffset of the value.
-     * @param valueLength in bytes.
-     * @param ttlMs       milliseconds of log time until the key expires; 0: never.
-     * @return encoded length in bytes.
+     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
      */
     public int encodePut(
         final MutableDirectBuffer target, final int offset, final int tableId,
@@ -81,17 +68,7 @@ public final class KeyValueCommands {
         return MessageHeaderEncoder.ENCODED_LENGTH + put.encodedLength();
     }
 
-    /**
-     * Remove a key.
-     *
-     * @param target    to encode into.
-     * @param offset    in the target.
-     * @param tableId   0 for the default table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return encoded length in bytes.
-     */
+    /** Encodes a command that deletes a key. */
     public int encodeDelete(
         final MutableDirectBuffer target, final int offset, final int tableId,
         final DirectBuffer key, final int keyOffset, final int keyLength) {
@@ -102,19 +79,10 @@ public final class KeyValueCommands {
     }
 
     /**
-     * Remove the keys of a range. Without a maximum the whole range goes in one entry, and apply is busy for as long as that takes.
+     * Encodes a command that deletes the keys from {@code from} (inclusive) to {@code to} (exclusive). A bound of length 0 leaves that end of the
+     * range open.
      *
-     * @param target     to encode into.
-     * @param offset     in the target.
-     * @param tableId    0 for the default table.
-     * @param from       buffer of the smallest key, inclusive.
-     * @param fromOffset of that key.
-     * @param fromLength in bytes; 0: from the first key.
-     * @param to         buffer of the largest key, exclusive.
-     * @param toOffset   of that key.
-     * @param toLength   in bytes; 0: through the last key.
-     * @param keysMax    most keys to remove, in ascending order; 0: all.
-     * @return encoded length in bytes.
+     * @param keysMax the maximum number of keys to delete, in ascending order; 0 deletes the entire range in one log entry.
      */
     public int encodeDeleteRange(
         final MutableDirectBuffer target, final int offset, final int tableId,
@@ -129,16 +97,9 @@ public final class KeyValueCommands {
     }
 
     /**
-     * Set a key that is there to a value if its value is the expected one.
+     * Encodes a command that sets a key to {@code value} only if the key exists and has the {@code expected} value.
      *
-     * @param target   to encode into.
-     * @param offset   in the target.
-     * @param tableId  0 for the default table.
-     * @param key      to set.
-     * @param expected value that the key must have.
-     * @param value    it gets.
-     * @param ttlMs    milliseconds of log time until the key expires; 0: never.
-     * @return encoded length in bytes.
+     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
      */
     public int encodeCompareAndSet(
         final MutableDirectBuffer target, final int offset, final int tableId,
@@ -153,19 +114,9 @@ public final class KeyValueCommands {
     }
 
     /**
-     * Set a key to a value unless the key is there.
+     * Encodes a command that sets a key to a value only if the key does not exist.
      *
-     * @param target      to encode into.
-     * @param offset      in the target.
-     * @param tableId     0 for the default table.
-     * @param key         buffer of the key.
-     * @param keyOffset   of the key.
-     * @param keyLength   in bytes.
-     * @param value       buffer of the value.
-     * @param valueOffset of the value.
-     * @param valueLength in bytes.
-     * @param ttlMs       milliseconds of log time until the key expires; 0: never.
-     * @return encoded length in bytes.
+     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
      */
     public int encodePutIfAbsent(
         final MutableDirectBuffer target, final int offset, final int tableId,
@@ -180,16 +131,7 @@ public final class KeyValueCommands {
     }
 
     /**
-     * Add to a decimal 64-bit integer; an absent key counts as 0, and the expiry of the key stays as it is.
-     *
-     * @param target    to encode into.
-     * @param offset    in the target.
-     * @param tableId   0 for the default table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @param delta     to add.
-     * @return encoded length in bytes.
+     * Encodes a command that adds {@code delta} to a key's value, a decimal 64-bit integer. An absent key counts as 0. The key keeps its expiry time.
      */
     public int encodeIncrement(
         final MutableDirectBuffer target, final int offset, final int tableId,
@@ -202,14 +144,9 @@ public final class KeyValueCommands {
     }
 
     /**
-     * Create a named table, or learn its id.
+     * Encodes a command that creates a named table. The reply contains the table's id, even if the table already exists.
      *
-     * @param target     to encode into.
-     * @param offset     in the target.
-     * @param name       buffer of the name: printable ASCII, not beginning with {@code $}.
-     * @param nameOffset of the name.
-     * @param nameLength in bytes.
-     * @return encoded length in bytes.
+     * @param name holds the table name, which must be printable ASCII and must not start with {@code $}.
      */
     public int encodeCreateTable(
         final MutableDirectBuffer target, final int offset, final DirectBuffer name, final int nameOffset, final int nameLength) {
@@ -217,33 +154,14 @@ public final class KeyValueCommands {
         return MessageHeaderEncoder.ENCODED_LENGTH + createTable.encodedLength();
     }
 
-    /**
-     * Remove a named table and all its keys.
-     *
-     * @param target     to encode into.
-     * @param offset     in the target.
-     * @param name       buffer of the name.
-     * @param nameOffset of the name.
-     * @param nameLength in bytes.
-     * @return encoded length in bytes.
-     */
+    /** Encodes a command that drops a named table with all its keys. */
     public int encodeDropTable(
         final MutableDirectBuffer target, final int offset, final DirectBuffer name, final int nameOffset, final int nameLength) {
         dropTable.wrapAndApplyHeader(target, offset, header).putName(name, nameOffset, nameLength);
         return MessageHeaderEncoder.ENCODED_LENGTH + dropTable.encodedLength();
     }
 
-    /**
-     * Query: the value of a key.
-     *
-     * @param target    to encode into.
-     * @param offset    in the target.
-     * @param tableId   0 for the default table.
-     * @param key       buffer of the key.
-     * @param keyOffset of the key.
-     * @param keyLength in bytes.
-     * @return encoded length in bytes.
-     */
+    /** Encodes a query for the value of a key. */
     public int encodeGet(
         final MutableDirectBuffer target, final int offset, final int tableId,
         final DirectBuffer key, final int keyOffset, final int keyLength) {
@@ -253,15 +171,7 @@ public final class KeyValueCommands {
         return MessageHeaderEncoder.ENCODED_LENGTH + get.encodedLength();
     }
 
-    /**
-     * Query: keys and values in order.
-     *
-     * @param target  to encode into.
-     * @param offset  in the target.
-     * @param tableId 0 for the default table.
-     * @param range   bounds, direction and limits.
-     * @return encoded length in bytes.
-     */
+    /** Encodes a query for the keys and values in a range, in key order. */
     public int encodeScan(final MutableDirectBuffer target, final int offset, final int tableId, final ScanRange range) {
         scan.wrapAndApplyHeader(target, offset, header)
             .tableId(tableId)
@@ -275,16 +185,7 @@ public final class KeyValueCommands {
         return MessageHeaderEncoder.ENCODED_LENGTH + scan.encodedLength();
     }
 
-    /**
-     * Query: the id of a named table.
-     *
-     * @param target     to encode into.
-     * @param offset     in the target.
-     * @param name       buffer of the name.
-     * @param nameOffset of the name.
-     * @param nameLength in bytes.
-     * @return encoded length in bytes.
-     */
+    /** Encodes a query for the id of a named table. */
     public int encodeTableByName(
         final MutableDirectBuffer target, final int offset, final DirectBuffer name, final int nameOffset, final int nameLength) {
         tableByName.wrapAndApplyHeader(target, offset, header).putName(name, nameOffset, nameLength);
@@ -292,26 +193,16 @@ public final class KeyValueCommands {
     }
 
     /**
-     * Query: names and ids of the user tables.
+     * Encodes a query for the names and ids of the user tables.
      *
-     * @param target  to encode into.
-     * @param offset  in the target.
-     * @param rowsMax most rows; 0: all.
-     * @return encoded length in bytes.
+     * @param rowsMax the maximum number of tables to list, or 0 for all.
      */
     public int encodeListTables(final MutableDirectBuffer target, final int offset, final int rowsMax) {
         listTables.wrapAndApplyHeader(target, offset, header).rowsMax(rowsMax);
         return MessageHeaderEncoder.ENCODED_LENGTH + listTables.encodedLength();
     }
 
-    /**
-     * Query: the exact number of keys of a table, without expired ones. Read the answer with {@link KeyValueReplies#number()}.
-     *
-     * @param target  to encode into.
-     * @param offset  in the target.
-     * @param tableId 0 for the default table.
-     * @return encoded length in bytes.
-     */
+    /** Encodes a query for the exact number of unexpired keys in a table. Read the result with {@link KeyValueReplies#number()}. */
     public int encodeCount(final MutableDirectBuffer target, final int offset, final int tableId) {
         count.wrapAndApplyHeader(target, offset, header).tableId(tableId);
         return MessageHeaderEncoder.ENCODED_LENGTH + count.encodedLength();

@@ -9,8 +9,8 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Builds a query for many keys of one table in a caller's buffer: the keys, then {@link #length()}. The answer has a row for each key that is there,
- * in the order of the query. Allocates nothing; belongs to one thread.
+ * Encodes a multi-get query for one table into the caller's buffer. Call {@link #begin}, add the keys, and finish with {@link #length()}. The reply
+ * has one row for each key that exists, in query order. Does not allocate, and is not thread-safe.
  */
 public final class KeyValueLookup {
     private final MessageHeaderEncoder header = new MessageHeaderEncoder();
@@ -22,13 +22,11 @@ public final class KeyValueLookup {
     private int keys;
 
     /**
-     * Begins a query.
+     * Starts a new query at {@code offset}.
      *
-     * @param buffer   to encode into; must hold what is added, see {@link #keyBound}.
-     * @param offset   in the buffer.
-     * @param tableId  0 for the default table.
-     * @param bytesMax most bytes of rows; 0: as many as the reply holds.
-     * @return this.
+     * @param buffer must have room for all keys; see {@link #keyBound}.
+     * @param tableId the table to read, or 0 for the default table.
+     * @param bytesMax the maximum size of the returned rows in bytes, or 0 to fill the reply buffer.
      */
     public KeyValueLookup begin(final MutableDirectBuffer buffer, final int offset, final int tableId, final int bytesMax) {
         target = buffer;
@@ -42,24 +40,12 @@ public final class KeyValueLookup {
         return this;
     }
 
-    /**
-     * Bytes that suffice for one key.
-     *
-     * @param keyBytes its length.
-     * @return bytes.
-     */
+    /** Returns the encoded length of a key of {@code keyBytes} bytes. */
     public static int keyBound(final int keyBytes) {
         return Integer.BYTES + keyBytes;
     }
 
-    /**
-     * Asks for a key.
-     *
-     * @param key    buffer of the key.
-     * @param offset of the key.
-     * @param length in bytes.
-     * @return this.
-     */
+    /** Adds a key to the query. */
     public KeyValueLookup add(final DirectBuffer key, final int offset, final int length) {
         target.putInt(limit, length, LITTLE_ENDIAN);
         target.putBytes(limit + Integer.BYTES, key, offset, length);
@@ -68,7 +54,7 @@ public final class KeyValueLookup {
         return this;
     }
 
-    /** @return length of the whole query in bytes. */
+    /** Finishes the query and returns its encoded length in bytes. */
     public int length() {
         target.putShort(group + GroupSizeEncodingEncoder.numInGroupEncodingOffset(), (short) keys, LITTLE_ENDIAN);
         return limit - start;

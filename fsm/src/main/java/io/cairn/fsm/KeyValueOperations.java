@@ -9,14 +9,20 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * What commands do to one table, given that their lengths were checked. A key that has expired at the log time of the command counts as absent,
- * evicted or not. While nothing expires anywhere, a put or a delete is one operation of the tree and nothing else. Owner: the Applier.
+ * Applies validated key-value operations to a table. A key that has expired at the command's log time is treated as absent, even if it has not been
+ * evicted yet. While the expiry index is empty, a delete or a put without a TTL is a single B-tree operation. Owned by the Applier thread.
  */
 final class KeyValueOperations {
     private static final int SCRATCH_BYTES_MIN = 64 * 1024;
-    /** Rows of the expiry index that one delete-range removes at once, so that its cost in pages is bounded. The sweep takes the others. */
+    /**
+     * The maximum number of expiry index rows that one range delete removes, which bounds the pages that it copies. The {@link ExpirySweep} removes
+     * the rest.
+     */
     private static final int EXPIRIES_PER_RANGE_MAX = 128;
-    /** Keys at the beginning of a range whose rows are removed at once. Feature level 0 looks at all keys, and replicas must agree on the rows. */
+    /**
+     * A range delete removes the expiry index rows of only this many leading keys. At feature level 0 it examines all keys, because replicas of older
+     * releases do and the index must match.
+     */
     private static final int KEYS_SEARCHED_FOR_EXPIRIES = 4_096;
 
     private final PageArena arena;
@@ -26,7 +32,7 @@ final class KeyValueOperations {
     private final Bytes stopKey = new Bytes();
     private final UnsafeBuffer stopKeyBytes = new UnsafeBuffer(new byte[Limits.KEY_BYTES_MAX]);
     private final DecimalLong number = new DecimalLong();
-    /** Holds one expiring value; grows to the longest one seen, which is bounded by {@link Limits#VALUE_BYTES_CAP}. */
+    /** Scratch space for one value with its expiry header. Grows to fit the longest value seen, which {@link Limits#VALUE_BYTES_CAP} bounds. */
     private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[SCRATCH_BYTES_MIN]);
     private boolean removeHasMore;
 
@@ -37,14 +43,11 @@ final class KeyValueOperations {
     }
 
     /**
-     * Sets a key.
+     * Sets a key to a value and updates the expiry index.
      *
-     * @param tree     of the table.
-     * @param key      to set.
-     * @param value    as it lies in its message, behind its length.
-     * @param ttlMs    0: never expires.
-     * @param entry    that carries the command.
-     * @param position of the command in its batch, 0 outside of one.
+     * @param value must point into the encoded command, directly after its length field (see {@link StoredValue}).
+     * @param ttlMs the time to live, or 0 for no expiry.
+     * @param position the operation's position in its batch, or 0 outside a batch.
      */
     void put(final BTree tree, final Bytes key, final Bytes value, final long ttlMs, final LogEntry entry, final int position) {
         if (!expiries.isEmpty()) {
@@ -57,11 +60,7 @@ final class KeyValueOperations {
         }
     }
 
-    /**
-     * Removes a key.
-     *
-     * @return whether it was there.
-     */
+    /** Deletes a key. Returns true if the key existed and had not expired. */
     boolean delete(final BTree tree, final Bytes key, final LogEntry entry) {
         if (expiries.isEmpty()) {
             return tree.remove(key.buffer(), key.offset(), key.length());
@@ -72,12 +71,12 @@ final class KeyValueOperations {
         return isLive;
     }
 
-    /** Whether the key is there. */
+    /** Returns true if the key exists and has not expired. */
     boolean isPresent(final BTree tree, final Bytes key, final long timestampMs) {
         return tree.find(key.buffer(), key.offset(), key.length(), view) && !StoredValue.isExpired(view.head(), 0, timestampMs);
     }
 
-    /** Whether the key is there with this value. */
+    /** Returns true if the key exists, has not expired and has the expected value. */
     boolean isEqual(final BTree tree, final Bytes key, final Bytes expected, final long timestampMs) {
         if (!isPresent(tree, key, timestampMs)) {
             return false;
@@ -100,12 +99,12 @@ final class KeyValueOperations {
         return true;
     }
 
-    /** Whether the key is stored with this expiry time; {@link Long#MAX_VALUE} for none. */
+    /** Returns true if the key is stored with the given expiry time. {@link Long#MAX_VALUE} matches a key that never expires. */
     boolean expiresAt(final BTree tree, final Bytes key, final long expiryMs) {
         return tree.find(key.buffer(), key.offset(), key.length(), view) && StoredValue.expiryMs(view.head(), 0) == expiryMs;
     }
 
-    /** Adds to a number; the reply takes the sum, or why not. */
+    /** Adds {@code delta} to a key's decimal value, and writes the sum or an error status to the reply. */
     void increment(final BTree tree, final Bytes key, final long delta, final LogEntry entry, final Reply reply) {
         long before = 0;
         int header = StoredValue.PLAIN_HEADER;
@@ -136,15 +135,10 @@ final class KeyValueOperations {
     }
 
     /**
-     * Removes the keys of a range.
+     * Deletes the keys from {@code from} (inclusive) to {@code to} (exclusive). An empty bound leaves that end of the range open.
      *
-     * @param tree        of the table.
-     * @param cursor      over that tree.
-     * @param from        smallest key; empty: the first.
-     * @param to          end, exclusive; empty: behind the last.
-     * @param keysMax     0: all.
-     * @param timestampMs log time.
-     * @return number of keys that were there; {@link #removeHasMore()} tells whether the maximum left some.
+     * @param keysMax the maximum number of keys to delete, or 0 for no limit.
+     * @return the number of unexpired keys deleted; {@link #removeHasMore()} reports whether the limit left keys in the range.
      */
     long deleteRange(
         final BTree tree, final BTreeCursor cursor, final Bytes from, final Bytes to, final long keysMax, final long timestampMs) {
@@ -164,7 +158,7 @@ final class KeyValueOperations {
         while (isOn && !removeHasMore && isBelow(cursor.key(), to)) {
             final boolean isSearching = forgotten < EXPIRIES_PER_RANGE_MAX && visited < searchedMax;
             if (!isSearching && !isCounted && visited >= KEYS_SEARCHED_FOR_EXPIRIES) {
-                // All that is left to find out is how many keys have expired, and the index knows that without a walk.
+                // The rest of the scan would only count expired keys, so try to get that count from the expiry index instead.
                 isCounted = true;
                 stopKey.wrap(stopKeyBytes, 0, cursor.copyKey(stopKeyBytes, 0));
                 final long expired = expiries.countExpired(tree, stopKey, to, timestampMs);
@@ -197,7 +191,10 @@ final class KeyValueOperations {
         return removed;
     }
 
-    /** Removes the first keys of a range without looking at their values. No key that follows them in the range has expired. */
+    /**
+     * Deletes up to {@code limit} keys from the start of a range without reading their values. The caller guarantees that no key left in the range
+     * has expired.
+     */
     private long removeFirst(final BTree tree, final BTreeCursor cursor, final Bytes from, final Bytes to, final long limit) {
         final long removed = removeRange(tree, from, to, limit);
         removeHasMore = removed == limit && seek(cursor, from) && isBelow(cursor.key(), to);
@@ -211,12 +208,12 @@ final class KeyValueOperations {
         return removeHasMore;
     }
 
-    /** @return the first key that the last range delete left, if {@link #removeHasMore()}. */
+    /** Returns the first key that the last range delete did not remove. Valid only if {@link #removeHasMore()} is true. */
     Bytes stopKey() {
         return stopKey;
     }
 
-    /** Whether a range holds exactly this many keys that have not expired. Stops at the first one too many. */
+    /** Returns true if a range contains exactly {@code expected} unexpired keys. Stops scanning as soon as that count is exceeded. */
     boolean hasCount(final BTreeCursor cursor, final Bytes from, final Bytes to, final long expected, final long timestampMs) {
         long count = 0;
         for (boolean isOn = seek(cursor, from); isOn && count <= expected && isBelow(cursor.key(), to); isOn = cursor.next()) {
@@ -246,7 +243,7 @@ final class KeyValueOperations {
         tree.put(key.buffer(), key.offset(), key.length(), scratch, 0, length);
     }
 
-    /** Removes the row of the expiry index that belongs to the key's value, if it has one, and reports a value that has expired. */
+    /** Removes the key's expiry index row, if it has one. If the key has already expired, also records the expiry for the change stream. */
     private void forgetExpiry(final BTree tree, final Bytes key, final LogEntry entry) {
         if (tree.find(key.buffer(), key.offset(), key.length(), view) && view.head().getByte(0) == StoredValue.EXPIRING) {
             if (StoredValue.isExpired(view.head(), 0, entry.timestampMs())) {

@@ -13,9 +13,7 @@ import org.agrona.MutableDirectBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-/**
- * Answers queries from tables, live or pinned. One thread.
- */
+/** Executes key-value queries against the live tables or a pinned state. Not thread-safe. */
 final class KeyValueQueries {
     private final ReadTableSource tables;
     private final CommandReader reader;
@@ -83,7 +81,7 @@ final class KeyValueQueries {
             return;
         }
         if (manyKeys == null) {
-            // Most views are never asked for many keys.
+            // Created lazily, because most read views never run a multi-get.
             manyKeys = new ManyKeysQuery(new LookupBatch(arena));
         }
         manyKeys.query(table, reader.keys(), reader.number() == 0 ? Integer.MAX_VALUE : (int) reader.number(), logTimeMs, reply);
@@ -158,7 +156,7 @@ final class KeyValueQueries {
         finishRows(reply, lister.rows, lister.length, lister.isCut, lister.hasMore);
     }
 
-    /** Appends the names of tables as rows. Made anew for each list: this is no data path. */
+    /** Appends table names and ids to a reply as rows. Allocated per query, which is acceptable because listing tables is not on the hot path. */
     private static final class TableLister {
         private final Reply reply;
         private final long rowsMax;

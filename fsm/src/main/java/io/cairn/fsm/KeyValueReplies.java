@@ -5,9 +5,10 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Decodes replies of the key-value machine where they lie, allocating nothing. Wrap it over the bytes of a reply whose status is known, then call the
- * method that belongs to the command. Layouts (little-endian): docs/formats/commands.md. Belongs to one thread; what it hands out is valid until it
- * is wrapped again or the buffer changes.
+ * A flyweight that decodes replies of the key-value machine in place, without allocating. Check the reply's status, wrap its bytes, and call the
+ * accessors for the request type. Results are valid until the next {@code wrap} or until the buffer changes. Not thread-safe. The layouts are
+ * little-endian (see docs/formats/commands.md):
+ *
  * <pre>
  *   get              stored value (see {@link StoredValue})
  *   increment        i64 value
@@ -20,9 +21,9 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * </pre>
  */
 public final class KeyValueReplies {
-    /** Bytes before the first row of a scan's reply. */
+    /** The length in bytes of the header before the first row of a scan reply. */
     public static final int ROWS_HEADER = Integer.BYTES + 1;
-    /** Bytes before the key of a row. */
+    /** The length in bytes of the header before each row's key. */
     public static final int ROW_HEADER = Integer.BYTES + Integer.BYTES + Long.BYTES;
 
     private DirectBuffer buffer;
@@ -33,14 +34,7 @@ public final class KeyValueReplies {
     private int keyLength;
     private int valueLength;
 
-    /**
-     * Puts the decoder over the bytes of a reply.
-     *
-     * @param buffer of the reply.
-     * @param offset of its first byte.
-     * @param length in bytes.
-     * @return this.
-     */
+    /** Points this decoder at the bytes of a reply. */
     public KeyValueReplies wrap(final DirectBuffer buffer, final int offset, final int length) {
         this.buffer = buffer;
         this.offset = offset;
@@ -50,43 +44,31 @@ public final class KeyValueReplies {
         return this;
     }
 
-    /**
-     * Puts the decoder over a reply.
-     *
-     * @param reply to decode.
-     * @return this.
-     */
+    /** Points this decoder at the bytes written to a {@link Reply}. */
     public KeyValueReplies wrap(final Reply reply) {
         return wrap(reply.buffer(), reply.offset(), reply.length());
     }
 
-    /**
-     * All bytes of the reply, as they are.
-     *
-     * @param bytes to be put over them.
-     * @return the argument.
-     */
+    /** Points {@code bytes} at the entire undecoded reply and returns it. */
     public Bytes all(final Bytes bytes) {
         return bytes.wrap(buffer, offset, length);
     }
 
     /**
-     * Value of a get.
+     * Points {@code value} at the value in a get reply and returns it.
      *
-     * @param value to be put over it.
-     * @return the argument.
-     * @throws IndexOutOfBoundsException when the reply is shorter than its own header.
+     * @throws IndexOutOfBoundsException if the reply is shorter than the value's header.
      */
     public Bytes value(final Bytes value) {
         return value.wrap(buffer, valueOffset(), valueLength());
     }
 
-    /** @return offset of the value of a get in the reply's buffer. */
+    /** Returns the buffer offset of the value in a get reply. */
     public int valueOffset() {
         return offset + StoredValue.headerLength(buffer, offset);
     }
 
-    /** @return length of the value of a get in bytes. */
+    /** Returns the length in bytes of the value in a get reply. */
     public int valueLength() {
         final int valueLength = length < 1 ? -1 : length - StoredValue.headerLength(buffer, offset);
         if (valueLength < 0) {
@@ -95,51 +77,50 @@ public final class KeyValueReplies {
         return valueLength;
     }
 
-    /** @return log time at which the key of a get expires, {@link Long#MAX_VALUE} when never. */
+    /** Returns the expiry log time in a get reply, or {@link Long#MAX_VALUE} if the key never expires. */
     public long expiryMs() {
         return StoredValue.expiryMs(buffer, offset);
     }
 
-    /** @return value after an increment, or the answer to a count. */
+    /** Returns the new value after an increment, or the result of a count query. */
     public long number() {
         return buffer.getLong(offset, LITTLE_ENDIAN);
     }
 
-    /** @return keys that a delete-range removed. */
+    /** Returns the number of keys that a range delete removed. */
     public long removed() {
         return buffer.getLong(offset, LITTLE_ENDIAN);
     }
 
-    /** @return whether a delete-range stopped at its maximum with keys of the range left. */
+    /** Returns true if a range delete reached its key limit and left keys in the range. */
     public boolean removeHasMore() {
         return buffer.getByte(offset + Long.BYTES) != 0;
     }
 
-    /** @return id of the table that was created or looked up. */
+    /** Returns the id of the table that was created or looked up. */
     public int tableId() {
         return buffer.getInt(offset, LITTLE_ENDIAN);
     }
 
-    /** @return position of the first condition of a batch that did not hold, from 0. */
+    /** Returns the zero-based position of the first condition in a batch that was not met. */
     public int failedCondition() {
         return buffer.getInt(offset, LITTLE_ENDIAN);
     }
 
-    /** @return rows of a scan. */
+    /** Returns the number of rows in a scan reply. */
     public int rows() {
         return buffer.getInt(offset, LITTLE_ENDIAN);
     }
 
-    /** @return whether a scan stopped at a limit with rows left. */
+    /** Returns true if a scan reached a limit before the end of its range. */
     public boolean hasMore() {
         return buffer.getByte(offset + Integer.BYTES) != 0;
     }
 
     /**
-     * Moves to the next row of a scan.
+     * Advances to the next row of a scan reply. Returns false if there are no more rows.
      *
-     * @return false behind the last one.
-     * @throws IndexOutOfBoundsException when the reply is shorter than it says.
+     * @throws IndexOutOfBoundsException if the row extends past the end of the reply.
      */
     public boolean nextRow() {
         if (rowsLeft < 0) {
@@ -155,39 +136,29 @@ public final class KeyValueReplies {
         final long available = (long)offset + length - rowOffset - ROW_HEADER;
         keyLength = available < 0 ? -1 : buffer.getInt(rowOffset, LITTLE_ENDIAN);
         valueLength = available < 0 ? -1 : buffer.getInt(rowOffset + Integer.BYTES, LITTLE_ENDIAN);
-        // Whatever comes from another process is checked whether or not buffers check their bounds.
+        // The reply may come from another process, so validate its lengths even if Agrona's bounds checks are disabled.
         if (rowsLeft < 0 || keyLength < 0 || valueLength < 0 || (long)keyLength + valueLength > available) {
             throw new IndexOutOfBoundsException("a row of a reply reaches beyond its end");
         }
         return true;
     }
 
-    /**
-     * Key of the current row.
-     *
-     * @param key to be put over it.
-     * @return the argument.
-     */
+    /** Points {@code key} at the current row's key and returns it. */
     public Bytes rowKey(final Bytes key) {
         return key.wrap(buffer, rowOffset + ROW_HEADER, keyLength);
     }
 
-    /**
-     * Value of the current row.
-     *
-     * @param value to be put over it.
-     * @return the argument.
-     */
+    /** Points {@code value} at the current row's value and returns it. */
     public Bytes rowValue(final Bytes value) {
         return value.wrap(buffer, rowOffset + ROW_HEADER + keyLength, valueLength);
     }
 
-    /** @return log time at which the current row expires, {@link Long#MAX_VALUE} when never. */
+    /** Returns the log time at which the current row expires, or {@link Long#MAX_VALUE} if it never expires. */
     public long rowExpiryMs() {
         return buffer.getLong(rowOffset + Integer.BYTES + Integer.BYTES, LITTLE_ENDIAN);
     }
 
-    /** @return id of the table that the current row of a list names. */
+    /** Returns the table id in the current row of a list-tables reply. */
     public int rowTableId() {
         return buffer.getInt(rowOffset + ROW_HEADER + keyLength, LITTLE_ENDIAN);
     }

@@ -15,19 +15,25 @@ import io.cairn.fsm.page.LookupBatch;
 import org.agrona.DirectBuffer;
 
 /**
- * The ordered key-value map as a state machine: commands and queries of {@code kv-command.xml} over {@link io.cairn.fsm.page.Tables}. Time is the
- * timestamp of the entry that is applied: each entry first evicts a bounded number of keys that are due, then takes effect. Owner: the Applier, but
- * for {@link #validate} and {@link #pagesBound}, which belong to the admitting thread and touch nothing that the Applier changes.
+ * The built-in state machine: an ordered key-value map that executes the commands and queries of {@code kv-command.xml} on
+ * {@link io.cairn.fsm.page.Tables}. Its only clock is the timestamp of the entry being applied. Each entry first evicts a bounded number of expired
+ * keys and then takes effect.
+ *
+ * <p>Owned by the Applier thread. The admission methods, such as {@link #validate} and {@link #pagesBound}, run on the Sequencer and access nothing
+ * that the Applier modifies.
  */
 public final class KeyValueStateMachine implements StateMachine {
-    /** Name of the table that is always there. */
+    /** The name of the default table, which always exists. */
     public static final String DEFAULT_TABLE_NAME = "default";
-    /** Name of the reserved table that orders keys by their expiry. */
+    /** The name of the reserved table that indexes keys by expiry time. */
     public static final String EXPIRIES_TABLE_NAME = "$expiries";
 
-    /** A state of no more than that stays in the caches of a core: waiting for it costs less than looking ahead. */
+    /** A state up to this size fits in a core's CPU caches, so prefetching would cost more than it saves. */
     private static final long NEAR_BYTES = 2 << 20;
-    /** Fewer puts than this are buffered although they were announced, so that their leaves come from the disk meanwhile. */
+    /**
+     * If fewer commands than this are prefetched together, their puts still go to the write buffer, so that their leaves can be read from disk in the
+     * meantime.
+     */
     private static final int OVERLAPPING_COMMANDS_MIN = 3;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
@@ -39,9 +45,9 @@ public final class KeyValueStateMachine implements StateMachine {
     private KeyValueQueries queries;
     private KeyValueAdmission admission;
     private LookupBatch lookups;
-    /** Null unless the state is shared with one. It holds puts only while no key can expire. */
+    /** The write buffer, or null if buffering is not enabled. It holds puts only while no key has an expiry time. */
     private WriteBuffer buffer;
-    /** Commands that were prefetched and are not applied yet. Buffering them would gain nothing. */
+    /** The number of commands that have been prefetched but not applied yet. They bypass the write buffer, which would gain nothing for them. */
     private int expectedCount;
     private int announcedCount;
 
@@ -138,11 +144,8 @@ public final class KeyValueStateMachine implements StateMachine {
     }
 
     /**
-     * As {@link #expect(DirectBuffer, int, int)}, for a query.
-     *
-     * @param query  buffer of a query that has not been validated.
-     * @param offset of the query.
-     * @param length of the query in bytes.
+     * Announces an upcoming query for prefetching, as {@link #expect(DirectBuffer, int, int)} does for a command. The query need not have been
+     * validated.
      */
     public void expectQuery(final DirectBuffer query, final int offset, final int length) {
         if (!lookups.isFull() && reader.read(query, offset, length, Limits.VALUE_BYTES_CAP) == GetDecoder.TEMPLATE_ID) {
@@ -196,7 +199,10 @@ public final class KeyValueStateMachine implements StateMachine {
         return admission.featureLevel(command, offset, length);
     }
 
-    /** Evicting a key touches a leaf of its table and one of the index, and no page is copied twice in an epoch. */
+    /**
+     * Allows two pages per expiring key, since an eviction copies one table leaf and one expiry index leaf. The bound is capped at the number of live
+     * pages, because a page is copied at most once per epoch.
+     */
     @Override
     public long timerPagesBound() {
         return Math.min(2 * expiries.size(), context.tables().arena().livePages());
@@ -229,10 +235,10 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void close() {
-        // Nothing is held but the engine's tables.
+        // There is nothing to release: the engine owns the tables.
     }
 
-    /** A table name that was checked to be ASCII. */
+    /** Decodes a table name that has already been validated as ASCII. */
     static String tableName(final Bytes name) {
         return name.buffer().getStringWithoutLengthAscii(name.offset(), name.length());
     }

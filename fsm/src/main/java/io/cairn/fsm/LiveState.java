@@ -11,20 +11,23 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The newest applied key-value state, readable by any number of threads without locks or pins; {@link PageVersions} has the protocol. A reader
- * takes {@link #version()}, then {@link #logTimeMs()}, then reads the buffered puts at that version, and last the trees.
- * <p>
- * The time and the set of tables may be those of a later entry than the version. They are stored after that entry's changes, so a read that is
- * still valid touched nothing that changed in between, and its result is that of the later entry.
+ * Lets any number of threads read the latest applied key-value state without locks or pins. {@link PageVersions} describes the optimistic read
+ * protocol. A reader must read in this order: {@link #version()}, {@link #logTimeMs()}, the buffered puts at that version, and finally the trees.
+ *
+ * <p>The log time and the set of tables may come from a later entry than the version. This is safe because both are stored after that entry's
+ * changes. A read that passes validation accessed nothing that changed in between, so its result is also correct as of the later entry.
  */
 public final class LiveState {
-    /** What {@link #bufferedValue} answers if the writer interfered. Compared by identity. */
+    /** Returned by {@link #bufferedValue} if a concurrent write invalidated the read. Compare it by identity. */
     public static final byte[] CONFLICT = new byte[0];
 
-    /** Leaves room for the versions that flushes publish between two entries. */
+    /**
+     * A version is the log index shifted left by this amount, which leaves room for the versions that write buffer flushes publish between two
+     * entries.
+     */
     private static final int BUFFERED_VERSION_SHIFT = Integer.numberOfTrailingZeros(2 * WriteBuffer.CAPACITY);
 
-    /** Null if puts go straight to their trees; a version is then an index. */
+    /** The write buffer, or null if puts go directly to the trees. Without a buffer, a version equals a log index. */
     final WriteBuffer buffer;
 
     private final int versionShift;
@@ -33,7 +36,7 @@ public final class LiveState {
     private final OptimisticTree defaultTree;
     private volatile Int2ObjectHashMap<OptimisticTree> namedTrees;
     private volatile long logTimeMs;
-    /** Owner of both: the Applier. One of them changes whenever a table is created or dropped. */
+    /** The Applier compares this field and {@code nextTableId} with the current tables to detect that a table was created or dropped. */
     private int tableCount;
     private int nextTableId;
 
@@ -69,72 +72,56 @@ public final class LiveState {
         namedTrees = trees;
     }
 
-    /** @return the last applied entry; negative once the state is closed. */
+    /** Returns the index of the last applied entry, or a negative number once the state is closed. */
     public long index() {
         return indexOf(version());
     }
 
-    /** @return the version to read at; negative once the state is closed. */
+    /** Returns the latest published version, at which a read should start, or a negative number once the state is closed. */
     public long version() {
         return versions.published();
     }
 
-    /**
-     * @param version from {@link #version()}.
-     * @return the last entry that it includes.
-     */
+    /** Returns the index of the last log entry that a {@linkplain #version() version} includes. */
     public long indexOf(final long version) {
         return version >> versionShift;
     }
 
     /**
-     * @param version to read at.
-     * @param tableId of a user table.
-     * @param key     to look up.
-     * @return the key's value, which does not expire; null if the tree decides; or {@link #CONFLICT}.
+     * Looks up a key in the write buffer as of a version. Buffered values never expire.
+     *
+     * @return the value; null if the key is not buffered and must be read from the tree; or {@link #CONFLICT}.
      */
     public byte[] bufferedValue(final long version, final int tableId, final byte[] key) {
         return buffer == null ? null : buffer.value(version, tableId, key);
     }
 
-    /**
-     * @param version to read at.
-     * @param tableId of a user table.
-     * @param key     to look up.
-     * @return false if the tree decides. Allocates nothing.
-     */
+    /** Returns false if the key is not in the write buffer as of a version, so that the tree alone determines its value. Does not allocate. */
     public boolean mayBeBuffered(final long version, final int tableId, final byte[] key) {
         return buffer != null && buffer.mayHold(version, tableId, key);
     }
 
     /**
-     * @param version  to read at.
-     * @param tableId  of a user table.
-     * @param isWanted chooses the keys.
-     * @return the keys and values that take precedence over the tree's, in ascending order; null if the writer interfered.
+     * Returns a table's buffered puts as of a version, in ascending key order. They take precedence over the rows in the tree.
+     *
+     * @param isWanted selects the keys to include.
+     * @return null if a concurrent write invalidated the read.
      */
     public NavigableMap<byte[], byte[]> bufferedRows(final long version, final int tableId, final Predicate<byte[]> isWanted) {
         return buffer == null ? new TreeMap<>(Arrays::compareUnsigned) : buffer.rows(version, tableId, isWanted);
     }
 
-    /**
-     * @param keyLength   of a put without a time to live.
-     * @param valueLength of that put.
-     * @return true if it would probably be buffered, and so be answered without reading its leaf.
-     */
+    /** Returns true if a put of this size, without a TTL, would probably go to the write buffer and so complete without reading its leaf. */
     public boolean wouldBuffer(final int keyLength, final int valueLength) {
         return buffer != null && buffer.suits(keyLength, valueLength);
     }
 
-    /** @return the log time by which keys have expired. */
+    /** Returns the current log time. Readers must treat keys that expire at or before this time as absent. */
     public long logTimeMs() {
         return logTimeMs;
     }
 
-    /**
-     * @param tableId of a user table.
-     * @return its tree of {@link StoredValue}s; null if there is no such table.
-     */
+    /** Returns the tree of a user table, whose values are {@link StoredValue}s, or null if the table does not exist. */
     public OptimisticTree tree(final int tableId) {
         return tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTree : namedTrees.get(tableId);
     }

@@ -3,8 +3,8 @@ package io.cairn.fsm;
 import org.agrona.DirectBuffer;
 
 /**
- * Flyweight over one committed entry: its identity, its log time and the bytes of its command where they lie. Owned by the thread that wraps it and
- * valid until it is wrapped again.
+ * A flyweight over one committed log entry: its index, term, timestamp and command bytes, which are not copied. Owned by the thread that wraps it,
+ * and valid until the next {@link #wrap}.
  */
 public final class LogEntry {
     private final ChangeDetails details = new ChangeDetails();
@@ -18,15 +18,11 @@ public final class LogEntry {
     private int machineVersion;
 
     /**
-     * Puts the flyweight over an entry.
+     * Points this flyweight at an entry.
      *
-     * @param index       of the entry in the log, from 1.
-     * @param term        of the entry.
-     * @param timestampMs log time of the entry in milliseconds since the Unix epoch; never smaller than that of the entry before.
-     * @param buffer      that holds the command; may be null when {@code length} is 0.
-     * @param offset      of the command.
-     * @param length      of the command in bytes.
-     * @return this.
+     * @param index the entry's log index, starting at 1.
+     * @param timestampMs the log time in milliseconds since the Unix epoch; never less than that of the previous entry.
+     * @param buffer holds the command; may be null if {@code length} is 0.
      */
     public LogEntry wrap(
         final long index, final long term, final long timestampMs, final DirectBuffer buffer, final int offset, final int length) {
@@ -41,11 +37,10 @@ public final class LogEntry {
     }
 
     /**
-     * Sets the rules under which this entry, and those wrapped after it, are applied. The engine calls it; so may a unit test of a machine.
+     * Sets the feature level and the {@linkplain #machineVersion() machine version} for this entry and for entries wrapped later. Called by the
+     * engine, or by a state machine's unit tests.
      *
-     * @param featureLevel   of Cairn, which selects the rules of the key-value machine.
-     * @param machineVersion see {@link #machineVersion()}.
-     * @return this.
+     * @param featureLevel the Cairn feature level, which selects the behaviour of the key-value machine.
      */
     public LogEntry rules(final int featureLevel, final int machineVersion) {
         this.featureLevel = featureLevel;
@@ -53,47 +48,53 @@ public final class LogEntry {
         return this;
     }
 
-    /** @return the {@linkplain StateMachine#version() version} whose rules apply to this entry: the same on every member and in every replay. */
+    /**
+     * Returns the {@linkplain StateMachine#version() machine version} under which this entry must be applied. It is the same on every member and in
+     * every replay.
+     */
     public int machineVersion() {
         return machineVersion;
     }
 
-    /** @return the feature level in force for this entry, the same on every member and in every replay; levels below 2 read as 0. */
+    /**
+     * Returns the feature level under which this entry is applied, which is the same on every member and in every replay. Levels below 2 are reported
+     * as 0.
+     */
     int featureLevel() {
         return featureLevel;
     }
 
-    /** @return index of the entry in the log. */
+    /** Returns the entry's index in the log. */
     public long index() {
         return index;
     }
 
-    /** @return term of the entry. */
+    /** Returns the entry's Raft term. */
     public long term() {
         return term;
     }
 
-    /** @return log time in milliseconds since the Unix epoch. */
+    /** Returns the entry's log time, in milliseconds since the Unix epoch. */
     public long timestampMs() {
         return timestampMs;
     }
 
-    /** @return buffer that holds the command. */
+    /** Returns the buffer that holds the command. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /** @return offset of the command in {@link #buffer()}. */
+    /** Returns the offset of the command in {@link #buffer()}. */
     public int offset() {
         return offset;
     }
 
-    /** @return length of the command in bytes. */
+    /** Returns the length of the command in bytes. */
     public int length() {
         return length;
     }
 
-    /** @return effects that the key-value machine recorded for the change stream since this was wrapped. */
+    /** Returns the side effects of this entry, such as expired keys, that the key-value machine has recorded for the change stream. */
     public ChangeDetails details() {
         return details;
     }

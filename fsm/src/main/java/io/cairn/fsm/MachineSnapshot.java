@@ -1,32 +1,24 @@
 package io.cairn.fsm;
 
 /**
- * What a machine will persist of one moment of its state. Taken on the Applier in O(1); written and closed on the Snapshotter while the machine goes
- * on. Closing without writing abandons it.
+ * A point-in-time capture of a state machine's state. The Applier creates it in O(1) time. The Snapshotter thread then writes and closes it while the
+ * machine continues to apply entries. Closing a snapshot without writing it abandons it.
  */
 public interface MachineSnapshot extends AutoCloseable {
-    /** The snapshot of a machine whose whole state is in the context's tables: it has no bytes of its own. */
+    /** The snapshot of a machine that keeps its entire state in the context's tables and so writes no files of its own. */
     MachineSnapshot IN_TABLES = new TablesOnly();
 
-    /**
-     * Whether the whole state is in the tables, so that {@link #writeTo} has nothing to write.
-     *
-     * @return true for {@link #IN_TABLES}.
-     */
+    /** Returns true if the entire state is in the tables, as for {@link #IN_TABLES}, so that {@link #writeTo} has nothing to write. */
     boolean inTables();
 
-    /**
-     * Writes the machine's own bytes. Called at most once.
-     *
-     * @param sink takes named files.
-     */
+    /** Writes the state that is kept outside the tables to the sink, as named files. Called at most once. */
     void writeTo(SnapshotSink sink);
 
-    /** Releases what the snapshot pins. */
+    /** Releases the resources that this snapshot holds. */
     @Override
     void close();
 
-    /** The one without bytes of its own. */
+    /** The implementation of {@link #IN_TABLES}, which writes no files. */
     final class TablesOnly implements MachineSnapshot {
         private TablesOnly() {
         }

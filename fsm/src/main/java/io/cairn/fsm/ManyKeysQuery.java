@@ -6,9 +6,7 @@ import org.agrona.MutableDirectBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-/**
- * Reads many keys of one table at once: where the state is larger than the cache, several wait for memory together. One thread.
- */
+/** Executes a multi-get on one table. Keys are prefetched in groups, so that their cache misses overlap. Not thread-safe. */
 final class ManyKeysQuery {
     private final LookupBatch lookups;
     private final KeyListReader ahead = new KeyListReader();
@@ -21,7 +19,7 @@ final class ManyKeysQuery {
         this.lookups = lookups;
     }
 
-    /** Answers with the keys that are there, in the order in which they were asked for, up to where the reply is full. */
+    /** Writes a row for each requested key that exists, in request order, until the reply is full. */
     void query(final ReadTable table, final KeyListReader asked, final int bytesMax, final long logTimeMs, final Reply reply) {
         ahead.first(asked);
         keys.first(asked);
@@ -52,7 +50,7 @@ final class ManyKeysQuery {
         lookups.load();
     }
 
-    /** @return false when the key is there and finds no room in the reply. */
+    /** Appends the current key's row if the key exists. Returns false if the row does not fit in the reply. */
     private boolean append(final ReadTable table, final int bytesMax, final long logTimeMs, final Reply reply) {
         final Bytes key = keys.key();
         if (!table.find(key.buffer(), key.offset(), key.length(), value) || StoredValue.isExpired(value.head(), 0, logTimeMs)) {

@@ -10,9 +10,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.collections.Int2ObjectHashMap;
 
-/**
- * The user's tables of a pinned state. One thread at a time.
- */
+/** Provides read access to the user tables of a pinned state. Only one thread may use it at a time. */
 final class PinnedTables implements ReadTableSource {
     private final ReadTables tables;
     private final int defaultTableId;

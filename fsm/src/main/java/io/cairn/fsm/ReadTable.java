@@ -6,19 +6,17 @@ import io.cairn.fsm.page.ValueView;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
-/**
- * What a query needs of a table, live or pinned. One thread.
- */
+/** The read operations that queries need on a table, whether it is live or pinned. Not thread-safe. */
 interface ReadTable {
-    /** Copies a stored value out: its full length, -1 when the key is missing. */
+    /** Copies up to {@code capacity} bytes of a key's stored value. Returns the value's full length, or -1 if the key does not exist. */
     int get(DirectBuffer key, int keyOffset, int keyLength, MutableDirectBuffer target, int targetOffset, int capacity);
 
-    /** Looks at a stored value where it lies: false when the key is missing. */
+    /** Points {@code view} at a key's stored value without copying it. Returns false if the key does not exist. */
     boolean find(DirectBuffer key, int keyOffset, int keyLength, ValueView view);
 
-    /** A key that will be looked for next. */
+    /** Adds a key that is about to be read to a prefetch batch. */
     void expect(LookupBatch lookups, Bytes key);
 
-    /** The table's cursor, one and the same at every call. */
+    /** Returns the table's cursor. Every call returns the same instance. */
     BTreeCursor cursor();
 }

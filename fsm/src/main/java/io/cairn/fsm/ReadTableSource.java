@@ -2,19 +2,17 @@ package io.cairn.fsm;
 
 import io.cairn.fsm.page.TableConsumer;
 
-/**
- * The user tables of a state, live or pinned, by the ids that commands use: 0 for the default table. One thread.
- */
+/** Looks up the user tables of a live or pinned state by the ids that commands use, in which 0 is the default table. Not thread-safe. */
 interface ReadTableSource {
-    /** A table, or null when there is none of that id or it is reserved. Valid until the next call. */
+    /** Returns the table with this id, or null if it does not exist or is reserved. The result is valid until the next call. */
     ReadTable readTable(int tableId);
 
-    /** Number of keys of an existing table that have not expired. */
+    /** Returns the number of unexpired keys in a table, which must exist. */
     long keyCount(int tableId, long logTimeMs);
 
-    /** Id of a user table, or -1. */
+    /** Returns the id of the named user table, or -1 if it does not exist. */
     int userTableId(String name);
 
-    /** The user tables but the default one, in the order of their ids. */
+    /** Visits all user tables except the default table, in id order. */
     void forEachNamed(TableConsumer consumer);
 }

@@ -10,8 +10,10 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * The key-value state as of one index, pinned: readable from any one thread at a time, without locks and without holding up apply. What had expired
- * at its log time is absent. Pages it can reach are not reused until {@link #close()}, so a view is not kept for long. Using it afterwards throws
+ * A read-only view of the key-value state as of one log index. Any thread may use it, one at a time, without locks and without blocking the Applier.
+ * Keys that had expired at the view's log time are absent.
+ *
+ * <p>The view pins its pages, which cannot be reused until {@link #close()}, so close it promptly. Reading from a closed view throws
  * {@link IllegalStateException}.
  */
 public final class ReadView implements AutoCloseable {
@@ -21,7 +23,10 @@ public final class ReadView implements AutoCloseable {
     private final ValueView value = new ValueView();
     private final long index;
     private final long logTimeMs;
-    /** Read again behind what was read of the pages: where another thread closed the view meanwhile, that was not the state. */
+    /**
+     * The memory that holds the view's pages. Another thread may close the view and let those pages be reused, so each read checks {@code pin} again
+     * after accessing them.
+     */
     private final PageMemory memory;
     private volatile Pin pin;
     private long readCount;
@@ -35,38 +40,27 @@ public final class ReadView implements AutoCloseable {
         this.logTimeMs = logTimeMs;
     }
 
-    /** @return index of the last entry applied in this state. */
+    /** Returns the index of the last log entry that this view includes. */
     public long index() {
         return index;
     }
 
-    /** @return log time of that entry in milliseconds since the Unix epoch. */
+    /** Returns the log time of the last entry that this view includes, in milliseconds since the Unix epoch. */
     public long logTimeMs() {
         return logTimeMs;
     }
 
-    /**
-     * Id of a user table.
-     *
-     * @param name of the table.
-     * @return its id, or -1.
-     */
+    /** Returns the id of the named user table, or -1 if it does not exist. */
     public int tableId(final String name) {
         beginRead();
         return tables.userTableId(name);
     }
 
     /**
-     * Copies the value of a key.
+     * Copies up to {@code capacity} bytes of a key's value to {@code target}.
      *
-     * @param tableId      0 for the default table.
-     * @param key          buffer of the key.
-     * @param keyOffset    of the key.
-     * @param keyLength    in bytes.
-     * @param target       to copy to.
-     * @param targetOffset of the first byte.
-     * @param capacity     most bytes to copy.
-     * @return the full length of the value, or -1 when the key or the table is not there.
+     * @param tableId the table to read, or 0 for the default table.
+     * @return the full length of the value, or -1 if the key or the table does not exist.
      */
     public int get(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
@@ -92,11 +86,10 @@ public final class ReadView implements AutoCloseable {
     }
 
     /**
-     * Begins a scan. One scan of a view is open at a time.
+     * Starts a scan and returns a cursor positioned before the first row. A view has one cursor, so this ends any previous scan.
      *
-     * @param tableId 0 for the default table.
-     * @param range   bounds, direction and most rows; its byte limit does not count. The bounds are read during the whole scan.
-     * @return a cursor before the first row; it has no row where the table is not there.
+     * @param tableId the table to scan, or 0 for the default table. An unknown table yields no rows.
+     * @param range the bounds, direction and row limit; the byte limit is ignored. The bounds must not change during the scan.
      */
     public ScanCursor scan(final int tableId, final ScanRange range) {
         beginRead();
@@ -104,21 +97,14 @@ public final class ReadView implements AutoCloseable {
         return cursor.begin(table == null ? null : table.cursor(), range, logTimeMs);
     }
 
-    /**
-     * Answers an encoded query as {@link StateMachine#query} does.
-     *
-     * @param request of which {@code length} bytes at {@code offset} are the query.
-     * @param offset  of the query.
-     * @param length  of the query in bytes.
-     * @param reply   reset by the caller.
-     */
+    /** Answers an encoded query from this view, as {@link StateMachine#query} does. The caller must reset the reply first. */
     public void query(final DirectBuffer request, final int offset, final int length, final Reply reply) {
         beginRead();
         queries.query(request, offset, length, logTimeMs, reply);
         checkOpen();
     }
 
-    /** Lets the state go. */
+    /** Releases the view's pin, so that its pages can be reused. */
     @Override
     public void close() {
         final Pin held = pin;
@@ -143,7 +129,7 @@ public final class ReadView implements AutoCloseable {
         memory.awaitFrames();
     }
 
-    /** The stack must have room to close the guards that the read opens. */
+    /** Prepares a read. Probes the stack first, so that a stack overflow cannot prevent the read from releasing its page guards. */
     private void beginRead() {
         StackProbe.require(1, readCount++);
         awaitFrames();

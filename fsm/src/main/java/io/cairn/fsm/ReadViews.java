@@ -5,11 +5,11 @@ import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 
 /**
- * Freezes the state together with what it stands for (index and log time), and opens read views of the newest frozen state. The engine freezes
- * through this class only, so that a view knows its moment. {@link #freeze} belongs to the Applier, {@link #open} to any thread.
- * <p>
- * The moment is published before the root, and the previous one is kept: a reader that meets a freeze halfway finds its root's moment there, and
- * does not wait for the Applier. It tries again only if two freezes overtook it.
+ * Freezes the state, records the log index and log time of each freeze, and opens read views of the newest frozen state. The engine always freezes
+ * through this class, so that every view has an index and a time. Only the Applier may call {@link #freeze}; any thread may call {@link #open}.
+ *
+ * <p>The index and time (a {@code Moment}) are published before the frozen root, and the previous pair is kept. A reader that races with a freeze
+ * therefore finds the pair for its root without waiting for the Applier. It retries only if two freezes overtake it.
  */
 public final class ReadViews {
     private static final int ATTEMPTS_MAX = 1_000;
@@ -21,21 +21,16 @@ public final class ReadViews {
     private volatile LiveState live;
     private WriteBuffer buffer;
 
-    /**
-     * Over the tables of a state.
-     *
-     * @param tables of the state.
-     */
+    /** Creates a source of read views for the given tables. */
     public ReadViews(final Tables tables) {
         this.tables = tables;
     }
 
     /**
-     * Freezes the state as it is. O(1). Called between two entries.
+     * Freezes the current state in O(1) time and returns its root, which becomes the newest. Call this between two log entries.
      *
-     * @param index       of the last entry applied.
-     * @param timestampMs log time of that entry.
-     * @return the frozen root, now the newest.
+     * @param index the index of the last applied entry.
+     * @param timestampMs the log time of the last applied entry.
      */
     public FrozenRoot freeze(final long index, final long timestampMs) {
         flush();
@@ -50,9 +45,9 @@ public final class ReadViews {
     }
 
     /**
-     * Pins the newest frozen state. Any thread.
+     * Opens a view that pins the newest frozen state. May be called from any thread.
      *
-     * @return a view to be closed by its user, or null when nothing was frozen yet.
+     * @return a view that the caller must close, or null if no frozen state is available.
      */
     public ReadView open() {
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
@@ -77,23 +72,19 @@ public final class ReadViews {
     }
 
     /**
-     * Lets other threads read the live state of a {@link KeyValueStateMachine}. Applier, once, between two entries.
-     *
-     * @param index       of the last entry applied.
-     * @param timestampMs its log time.
+     * Lets other threads read the live state of a {@link KeyValueStateMachine}. The Applier calls this once, between two entries, with the index and
+     * log time of the last applied entry.
      */
     public void share(final long index, final long timestampMs) {
         live = new LiveState(tables, index, timestampMs, false);
     }
 
     /**
-     * As {@link #share(long, long)}, and lets the machine buffer its last few puts. From now on its trees may be read only through the machine,
-     * through this class, or after {@link #flush()}, and each entry must be {@link #publish published}.
+     * Like {@link #share(long, long)}, but also lets the machine hold its most recent puts in a write buffer. Afterwards the trees may be read only
+     * through the machine, through this class, or after {@link #flush()}, and every entry must be {@link #publish published}.
      *
-     * @param index         of the last entry applied.
-     * @param timestampMs   its log time.
-     * @param machine       over these tables.
-     * @param headroomPages that admission keeps free. Buffered puts take their pages from them, so nothing is buffered if they are too few.
+     * @param machine the machine that operates on these tables.
+     * @param headroomPages the pages that admission control keeps free. Flushes allocate from them, so buffering stays off if there are too few.
      */
     public void share(final long index, final long timestampMs, final KeyValueStateMachine machine, final long headroomPages) {
         final LiveState shared = new LiveState(tables, index, timestampMs, headroomPages >= 2 * WriteBuffer.PAGES_BOUND);
@@ -105,8 +96,7 @@ public final class ReadViews {
     /**
      * Does nothing.
      *
-     * @param table ignored.
-     * @deprecated every reply is written at once.
+     * @deprecated replies are always written to the session table immediately.
      */
     @Deprecated
     public void deferReplies(final SessionTable table) {
@@ -115,23 +105,23 @@ public final class ReadViews {
     /**
      * Does nothing.
      *
-     * @deprecated every reply is written at once.
+     * @deprecated replies are always written to the session table immediately.
      */
     @Deprecated
     public void flushReplies() {
     }
 
-    /** @return true if puts are buffered. Applier. */
+    /** Returns true if the write buffer holds any puts. Applier thread only. */
     public boolean hasBufferedPuts() {
         return buffer != null && buffer.count() > 0;
     }
 
-    /** @return true if no other put can be buffered before a flush. Applier. */
+    /** Returns true if the write buffer must be flushed before it can accept another put. Applier thread only. */
     public boolean isBufferFull() {
         return buffer != null && buffer.count() == WriteBuffer.CAPACITY;
     }
 
-    /** Moves buffered puts to their trees. Applier, between two entries. */
+    /** Writes the buffered puts to their trees. The Applier calls this between two entries. */
     public void flush() {
         if (hasBufferedPuts()) {
             buffer.flush();
@@ -139,32 +129,31 @@ public final class ReadViews {
     }
 
     /**
-     * Makes an entry visible in the live state. Applier, after all changes of the entry and before its reply.
-     *
-     * @param index       of the entry.
-     * @param timestampMs its log time.
+     * Makes an applied entry visible to readers of the live state. The Applier calls this after the entry's last change and before sending its reply.
      */
     public void publish(final long index, final long timestampMs) {
         final LiveState shared = live;
         if (shared != null) {
             shared.publish(index, timestampMs);
             if (tables.newest() != null && expectedReaders == 0) {
-                // The frozen state is out of date, so the next reader needs a new one. Unless it is pinned, its pages need no copies.
+                // The frozen state is now stale, so the next reader needs a new freeze. Dropping it avoids copy-on-write of its pages, unless it is
+                // pinned.
                 tables.forgetNewest();
             }
         }
     }
 
     /**
-     * Keeps frozen states available to {@link #open} while a reader waits for one. Any thread.
+     * Adjusts the number of readers that are waiting for a freeze. While any reader waits, the newest frozen state stays available to {@link #open}.
+     * May be called from any thread.
      *
-     * @param count 1 before the reader asks for a freeze, -1 after it has opened its view.
+     * @param count 1 before a reader requests a freeze, and -1 after it has opened its view.
      */
     public synchronized void expectReaders(final int count) {
         expectedReaders += count;
     }
 
-    /** @return the live state; null unless it is shared. Any thread. */
+    /** Returns the live state, or null if {@code share} has not been called. May be called from any thread. */
     public LiveState live() {
         return live;
     }

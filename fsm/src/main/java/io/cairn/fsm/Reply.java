@@ -6,10 +6,12 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Bounded writer for the answer to a command or a query: a status code and up to {@link #capacity()} bytes in the caller's buffer. It never grows:
- * after an append that did not fit, the engine answers {@link ApplyStatus#REPLY_TOO_LONG} ({@link ApplyStatus#RESULT_TOO_LONG} for a command that
- * took effect). A machine that fills a reply as far as it goes checks {@link #remaining()} first, or confirms the shorter answer with
- * {@link #length(int)}. Owned by the thread that wraps it.
+ * Writes the reply to a command or query: a status code and up to {@link #capacity()} bytes in the caller's buffer. Owned by the thread that wraps
+ * it.
+ *
+ * <p>The buffer never grows. If an append does not fit, the engine replies with {@link ApplyStatus#REPLY_TOO_LONG}, or with
+ * {@link ApplyStatus#RESULT_TOO_LONG} for a command that took effect. To return a partial result instead, check {@link #remaining()} before
+ * appending, or call {@link #length(int)} afterwards to clear the overflow.
  */
 public final class Reply {
     private MutableDirectBuffer buffer;
@@ -19,14 +21,7 @@ public final class Reply {
     private int status;
     private boolean hasOverflowed;
 
-    /**
-     * Puts the writer over a range of a buffer and resets it.
-     *
-     * @param buffer   to write into.
-     * @param offset   of the first byte of the answer.
-     * @param capacity bytes that may be written.
-     * @return this.
-     */
+    /** Points this writer at {@code capacity} bytes of a buffer, starting at {@code offset}, and resets it. */
     public Reply wrap(final MutableDirectBuffer buffer, final int offset, final int capacity) {
         this.buffer = buffer;
         this.offset = offset;
@@ -34,11 +29,7 @@ public final class Reply {
         return reset();
     }
 
-    /**
-     * Empties the answer: status {@link ApplyStatus#OK}, length 0.
-     *
-     * @return this.
-     */
+    /** Resets the reply to status {@link ApplyStatus#OK} and length 0. */
     public Reply reset() {
         status = ApplyStatus.OK;
         length = 0;
@@ -46,70 +37,62 @@ public final class Reply {
         return this;
     }
 
-    /** @return status of {@link ApplyStatus}, or the machine's own. */
+    /** Returns the status: an {@link ApplyStatus} code or one that the machine defines. */
     public int status() {
         return status;
     }
 
-    /**
-     * Sets the status and leaves the bytes as they are.
-     *
-     * @param status of {@link ApplyStatus}, or the machine's own.
-     */
+    /** Sets the status, an {@link ApplyStatus} code or one that the machine defines, and keeps the bytes written so far. */
     public void status(final int status) {
         this.status = status;
     }
 
-    /**
-     * Sets the status and drops the bytes written so far.
-     *
-     * @param status of {@link ApplyStatus}, or the machine's own.
-     */
+    /** Sets the status and discards the bytes written so far. */
     public void only(final int status) {
         this.status = status;
         this.length = 0;
         hasOverflowed = false;
     }
 
-    /** @return buffer of the answer. */
+    /** Returns the buffer that holds the reply. */
     public MutableDirectBuffer buffer() {
         return buffer;
     }
 
-    /** @return offset of the first byte of the answer. */
+    /** Returns the offset of the reply's first byte in {@link #buffer()}. */
     public int offset() {
         return offset;
     }
 
-    /** @return bytes that fit. */
+    /** Returns the maximum length of the reply in bytes. */
     public int capacity() {
         return capacity;
     }
 
-    /** @return bytes written. */
+    /** Returns the number of bytes written. */
     public int length() {
         return length;
     }
 
-    /** @return bytes that still fit. */
+    /** Returns the number of bytes that can still be appended. */
     public int remaining() {
         return capacity - length;
     }
 
-    /** @return whether an append did not fit since the last {@link #reset}, {@link #only} or {@link #length(int)}. */
+    /** Returns true if an append has failed for lack of space since the last {@link #reset}, {@link #only} or {@link #length(int)}. */
     public boolean hasOverflowed() {
         return hasOverflowed;
     }
 
-    /** @return offset in {@link #buffer()} at which the next byte goes. */
+    /** Returns the offset in {@link #buffer()} at which the next byte will be written. */
     public int limit() {
         return offset + length;
     }
 
     /**
-     * Sets the number of bytes after the caller wrote them through {@link #buffer()}.
+     * Sets the length of the reply and clears the overflow flag. Call this after writing directly to {@link #buffer()}.
      *
-     * @param length in bytes, at most the capacity.
+     * @throws IllegalArgumentException if the length is negative or exceeds the capacity.
      */
     public void length(final int length) {
         if (length < 0 || length > capacity) {
@@ -119,14 +102,7 @@ public final class Reply {
         hasOverflowed = false;
     }
 
-    /**
-     * Appends bytes.
-     *
-     * @param source       of the bytes.
-     * @param sourceOffset of the first byte.
-     * @param bytes        how many.
-     * @return false, and nothing written, when they do not fit.
-     */
+    /** Appends a range of bytes. If they do not fit, writes nothing and returns false. */
     public boolean append(final DirectBuffer source, final int sourceOffset, final int bytes) {
         if (bytes > remaining()) {
             hasOverflowed = true;
@@ -137,12 +113,7 @@ public final class Reply {
         return true;
     }
 
-    /**
-     * Appends a little-endian 64-bit integer.
-     *
-     * @param value to append.
-     * @return false, and nothing written, when it does not fit.
-     */
+    /** Appends a little-endian 64-bit integer. If it does not fit, writes nothing and returns false. */
     public boolean appendLong(final long value) {
         if (remaining() < Long.BYTES) {
             hasOverflowed = true;
@@ -153,12 +124,7 @@ public final class Reply {
         return true;
     }
 
-    /**
-     * Appends a little-endian 32-bit integer.
-     *
-     * @param value to append.
-     * @return false, and nothing written, when it does not fit.
-     */
+    /** Appends a little-endian 32-bit integer. If it does not fit, writes nothing and returns false. */
     public boolean appendInt(final int value) {
         if (remaining() < Integer.BYTES) {
             hasOverflowed = true;
@@ -169,12 +135,7 @@ public final class Reply {
         return true;
     }
 
-    /**
-     * Appends a byte.
-     *
-     * @param value of which the low eight bits count.
-     * @return false, and nothing written, when it does not fit.
-     */
+    /** Appends the low eight bits of {@code value}. If the reply is full, writes nothing and returns false. */
     public boolean appendByte(final int value) {
         if (remaining() == 0) {
             hasOverflowed = true;

@@ -7,16 +7,16 @@ import org.agrona.ExpandableArrayBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * Walks the rows that a {@link ScanRange} admits, without those that have expired: {@code while (cursor.next()) …}. A flyweight of one thread; of a
- * live tree it is spent as soon as the tree changes. Allocates only for a prefix that is longer than any before.
+ * Iterates over the unexpired rows in a {@link ScanRange}: {@code while (cursor.next()) …}. A cursor over a live tree becomes invalid when the tree
+ * changes. It allocates only for a prefix that is longer than any before. Not thread-safe.
  */
 public final class ScanCursor {
-    /** Whose rows these are; null for those of the live state. */
+    /** The view being scanned, or null for a scan of the live state. */
     private final ReadView owner;
     private final ValueView view = new ValueView();
     private final ExpandableArrayBuffer prefixEndBytes = new ExpandableArrayBuffer();
     private final Bytes prefixEnd = new Bytes();
-    /** Tightest bound at the far end of the walk; empty: none. */
+    /** The tightest bound at which the scan ends, or empty if there is none. */
     private final Bytes stop = new Bytes();
     private BTreeCursor cursor;
     private boolean isReverse;
@@ -38,12 +38,11 @@ public final class ScanCursor {
     }
 
     /**
-     * Puts the walk before the first row.
+     * Positions this cursor before the first row of a range.
      *
-     * @param tableCursor over the table; null: a table without rows.
-     * @param range       of the walk; its bounds are read until the end of it.
-     * @param timeMs      rows that expire at or before it are left out.
-     * @return this.
+     * @param tableCursor the table's B-tree cursor, or null for a scan without rows.
+     * @param range its bounds must stay unchanged until the scan ends.
+     * @param timeMs rows that expire at or before this log time are skipped.
      */
     ScanCursor begin(final BTreeCursor tableCursor, final ScanRange range, final long timeMs) {
         cursor = tableCursor;
@@ -66,11 +65,7 @@ public final class ScanCursor {
         return this;
     }
 
-    /**
-     * Steps to the next row.
-     *
-     * @return false at the end of the range or of its row limit.
-     */
+    /** Advances to the next row. Returns false at the end of the range or at the row limit. */
     public boolean next() {
         if (cursor == null || isBegun && !isOn) {
             return false;
@@ -90,43 +85,36 @@ public final class ScanCursor {
         return found;
     }
 
-    /** @return whether the scan ended at its row limit rather than at the end of its range. */
+    /** Returns true if the scan stopped at its row limit and more rows remain in the range. */
     public boolean hasMore() {
         return hasMore;
     }
 
-    /** @return key of the row, in a buffer of which it is the whole; valid until the next step. */
+    /** Returns a buffer that contains exactly the current row's key. It is valid until the next call to {@link #next()}. */
     public DirectBuffer key() {
         checkOnRow();
         return cursor.key();
     }
 
-    /** @return length of the key in bytes. */
+    /** Returns the length of the current row's key in bytes. */
     public int keyLength() {
         checkOnRow();
         return cursor.keyLength();
     }
 
-    /** @return length of the value in bytes. */
+    /** Returns the length of the current row's value in bytes. */
     public int valueLength() {
         checkOnRow();
         return view.length() - header;
     }
 
-    /** @return log time at which the row expires, {@link Long#MAX_VALUE} when never. */
+    /** Returns the log time at which the current row expires, or {@link Long#MAX_VALUE} if it never expires. */
     public long expiryMs() {
         checkOnRow();
         return StoredValue.expiryMs(view.head(), 0);
     }
 
-    /**
-     * Copies the value.
-     *
-     * @param target   to copy to.
-     * @param offset   of the first byte.
-     * @param capacity most bytes to copy.
-     * @return bytes copied.
-     */
+    /** Copies up to {@code capacity} bytes of the current row's value, and returns the number of bytes copied. */
     public int copyValue(final MutableDirectBuffer target, final int offset, final int capacity) {
         checkOnRow();
         final int copied = view.copyTo(header, target, offset, Math.min(capacity, view.length() - header));
@@ -195,7 +183,7 @@ public final class ScanCursor {
         return Bytes.compare(key, 0, cursor.keyLength(), bound.buffer(), bound.offset(), bound.length());
     }
 
-    /** The smallest key that is behind every key with the prefix; empty where there is none. */
+    /** Sets {@code prefixEnd} to the smallest key that sorts after all keys with the prefix, or to empty if there is no such key. */
     private void wrapPrefixEnd(final Bytes prefix) {
         int length = prefix.length();
         while (length > 0 && prefix.buffer().getByte(prefix.offset() + length - 1) == (byte) 0xFF) {

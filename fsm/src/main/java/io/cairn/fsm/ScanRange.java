@@ -1,8 +1,8 @@
 package io.cairn.fsm;
 
 /**
- * Bounds, direction and limits of a scan. All bounds hold at once, and an empty one admits everything. A flyweight: the bounds lie in the caller's
- * buffers. Owned by one thread; {@link #clear()} before it is filled again.
+ * The bounds, direction and limits of a scan. A row must satisfy all bounds, and an empty bound matches every key. The bounds are flyweights over the
+ * caller's buffers. Call {@link #clear()} before reusing an instance. Not thread-safe.
  */
 public final class ScanRange {
     private final Bytes prefix = new Bytes();
@@ -13,11 +13,7 @@ public final class ScanRange {
     private int rowsMax;
     private int bytesMax;
 
-    /**
-     * Forgets all bounds and limits: everything, forward.
-     *
-     * @return this.
-     */
+    /** Resets this range to a forward scan of all keys, without limits. */
     public ScanRange clear() {
         prefix.clear();
         from.clear();
@@ -29,69 +25,54 @@ public final class ScanRange {
         return this;
     }
 
-    /** @return what every key begins with. */
+    /** Returns the prefix that every scanned key must start with. */
     public Bytes prefix() {
         return prefix;
     }
 
-    /** @return smallest key, inclusive. */
+    /** Returns the inclusive lower bound. */
     public Bytes from() {
         return from;
     }
 
-    /** @return largest key, exclusive. */
+    /** Returns the exclusive upper bound. */
     public Bytes to() {
         return to;
     }
 
-    /** @return last key of the page before, in the direction of the scan; exclusive. */
+    /** Returns the pagination key: the scan resumes after this key, in the scan's direction. Set it to the last key of the previous result. */
     public Bytes startAfter() {
         return startAfter;
     }
 
-    /** @return whether keys come in descending order. */
+    /** Returns true if the scan returns keys in descending order. */
     public boolean isReverse() {
         return reverse;
     }
 
-    /**
-     * Sets the direction.
-     *
-     * @param reverse true for descending keys.
-     * @return this.
-     */
+    /** Sets the direction: true for descending key order, false for ascending. */
     public ScanRange reverse(final boolean reverse) {
         this.reverse = reverse;
         return this;
     }
 
-    /** @return most rows; 0: no limit but the bytes. */
+    /** Returns the maximum number of rows, or 0 for no row limit. */
     public int rowsMax() {
         return rowsMax;
     }
 
-    /**
-     * Limits the rows.
-     *
-     * @param rowsMax most rows; 0: no limit but the bytes.
-     * @return this.
-     */
+    /** Sets the maximum number of rows, or 0 for no row limit. */
     public ScanRange rowsMax(final int rowsMax) {
         this.rowsMax = rowsMax;
         return this;
     }
 
-    /** @return most bytes of rows; 0: what the reply holds. */
+    /** Returns the maximum size of the result in bytes, or 0 if only the reply buffer limits it. */
     public int bytesMax() {
         return bytesMax;
     }
 
-    /**
-     * Limits the bytes of rows.
-     *
-     * @param bytesMax most bytes; 0: what the reply holds.
-     * @return this.
-     */
+    /** Sets the maximum size of the result in bytes, or 0 to limit it only by the reply buffer. */
     public ScanRange bytesMax(final int bytesMax) {
         this.bytesMax = bytesMax;
         return this;

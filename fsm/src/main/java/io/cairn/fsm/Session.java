@@ -1,14 +1,15 @@
 package io.cairn.fsm;
 
 /**
- * One open session in memory: what the rows of {@link SessionTable} say about it, so that checking a command reads no table. Owner: the Applier.
+ * The in-memory state of one open session. It caches the session's rows in the {@link SessionTable}, so that checking a new command needs no table
+ * lookup. A "serial" is a command's sequence number in its session. Owned by the Applier thread.
  */
 final class Session {
     private final long id;
     private final long timeoutMs;
     private final int window;
     private final int slotMask;
-    /** Length of the reply in each slot, for the sum of what is not acknowledged. */
+    /** The length of the cached reply in each slot, used to track the total size of unacknowledged replies. */
     private final int[] slotBytes;
     private long lastSerial;
     private long acknowledged;
@@ -48,7 +49,7 @@ final class Session {
         return lastActiveMs;
     }
 
-    /** Log time at which it expires unless something comes before. */
+    /** Returns the log time at which the session expires unless there is further activity. */
     long deadlineMs() {
         return timeoutMs >= Long.MAX_VALUE - lastActiveMs ? Long.MAX_VALUE - 1 : lastActiveMs + timeoutMs;
     }
@@ -65,12 +66,12 @@ final class Session {
         return slotBytes[slot(serial)];
     }
 
-    /** What an acknowledgement that comes with a command amounts to: never back, never ahead of what took effect. */
+    /** Clamps a client's acknowledgement, so that it neither moves backwards nor exceeds the last applied sequence number. */
     long effective(final long claimed) {
         return Math.min(Math.max(claimed, acknowledged), lastSerial);
     }
 
-    /** Bytes of replies that would wait if the client's claim were taken. */
+    /** Returns the reply bytes that would remain unacknowledged if all sequence numbers up to {@code effective} were acknowledged. */
     long waitingBytes(final long effective) {
         long bytes = unacknowledgedBytes;
         for (long serial = acknowledged + 1; serial <= effective; serial++) {
@@ -83,13 +84,13 @@ final class Session {
         lastActiveMs = timestampMs;
     }
 
-    /** Takes one more serial as acknowledged. */
+    /** Advances the acknowledged sequence number by one. */
     void acknowledgeNext() {
         acknowledged++;
         unacknowledgedBytes -= slotBytes(acknowledged);
     }
 
-    /** Takes a reply in. */
+    /** Records that the command with the next sequence number was applied, and counts its reply as unacknowledged. */
     void add(final long serial, final int replyBytes) {
         if (serial != lastSerial + 1) {
             throw new IllegalStateException("session " + id + ": serial " + serial + " recorded after " + lastSerial);
@@ -99,14 +100,14 @@ final class Session {
         unacknowledgedBytes += replyBytes;
     }
 
-    /** Takes over what its row says. */
+    /** Restores the session's sequence numbers and last activity time from a stored row. */
     void restore(final long restoredLastSerial, final long restoredAcknowledged, final long restoredActiveMs) {
         lastSerial = restoredLastSerial;
         acknowledged = restoredAcknowledged;
         lastActiveMs = restoredActiveMs;
     }
 
-    /** Takes over the length of a reply that waits for acknowledgement. */
+    /** Restores the length of a stored reply that the client has not acknowledged yet. */
     void restoreReply(final long serial, final int replyBytes) {
         slotBytes[slot(serial)] = replyBytes;
         unacknowledgedBytes += replyBytes;

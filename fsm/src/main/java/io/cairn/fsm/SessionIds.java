@@ -1,12 +1,13 @@
 package io.cairn.fsm;
 
 /**
- * Maps the keys under which sessions are stored to the ids that clients hold. An id is the key plus an offset derived from the history, so a new
- * history invalidates all ids at once without moving a row, and a named session can still be resumed. The offset is between 2^51 and 2^52: ids differ
- * from the plain indices of older releases, and stay exact as JSON numbers.
+ * Maps the keys under which sessions are stored to the session ids that clients see. An id is the key plus an offset derived from the cluster's
+ * history id, which changes on a restore from backup. A restore therefore invalidates all ids without rewriting any row, and named sessions can still
+ * be resumed. The offset is between 2^51 and 2^52, so ids differ from the plain log indexes that older releases used, and remain exact as JSON
+ * numbers.
  *
- * @param historyId of the cluster; 0 while ids are plain keys.
- * @param firstKey  lowest key that gets the offset. Sessions opened before an upgrade keep their ids.
+ * @param historyId the cluster's history id, or 0 while ids equal keys.
+ * @param firstKey the lowest key that gets the offset, so that sessions opened before an upgrade keep their ids.
  */
 record SessionIds(long historyId, long firstKey) {
     static final SessionIds PLAIN = new SessionIds(0, Long.MAX_VALUE);
@@ -17,7 +18,10 @@ record SessionIds(long historyId, long firstKey) {
     private static final long TERM_MASK = 1023;
     private static final int TABLE_GAP = 1 << 20;
 
-    /** Without fsync a power loss can make one history reuse an index, but only in a later term. */
+    /**
+     * Derives a session key from an entry's index and term. The term is included because, without fsync, a log index can be reused after a power
+     * loss, but only in a later term.
+     */
     long newKey(final long index, final long term) {
         return historyId == 0 ? index : index + ((term & TERM_MASK) << TERM_SHIFT);
     }
@@ -26,7 +30,7 @@ record SessionIds(long historyId, long firstKey) {
         return key < firstKey ? key : key + offset();
     }
 
-    /** @return the key, or {@link SessionTable#UNKNOWN} for an id that this history cannot have issued. */
+    /** Returns the storage key for a session id, or {@link SessionTable#UNKNOWN} if the id cannot have been issued in the current history. */
     long keyOf(final long id) {
         if (id < firstKey) {
             return id;
@@ -35,7 +39,10 @@ record SessionIds(long historyId, long firstKey) {
         return key < firstKey ? SessionTable.UNKNOWN : key;
     }
 
-    /** Clients also hold ids of tables that were created after the backup. Those must not come to name other tables. */
+    /**
+     * Returns the first table id to issue after a restore from backup. It skips ahead, because clients may still hold ids of tables created after the
+     * backup, and those ids must not refer to new tables.
+     */
     int firstTableId(final int nextTableId) {
         return nextTableId > Integer.MAX_VALUE - 4 * TABLE_GAP ? nextTableId : nextTableId + TABLE_GAP + (int)(offset() % TABLE_GAP);
     }

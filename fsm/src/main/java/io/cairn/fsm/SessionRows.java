@@ -11,20 +11,24 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The rows of the reserved table {@code $sessions}. Integers are big-endian in keys and little-endian in values.
+ * Reads and writes the rows of the reserved table {@code $sessions}. Integers are big-endian in keys and little-endian in values. A "serial" is a
+ * command's sequence number in its session.
+ *
  * <pre>
  *   'd' i64 deadlineMs, i64 id  -> (nothing)
- *   'h'                         -> i64 historyId, i64 firstKey (see SessionIds; every id in this table is a key in its terms)
+ *   'h'                         -> i64 historyId, i64 firstKey (every id in this table is a storage key, see SessionIds)
  *   'n' name                    -> i64 id
  *   'r' i64 id, i32 slot        -> i64 serial, i64 index, i64 timestampMs, i64 acknowledged, i32 status, reply bytes
  *   's' i64 id                  -> i64 lastSerial, i64 acknowledged, i64 lastActiveMs, i64 timeoutMs, i32 window, name
- *   'v'                         -> i32 featureLevel, i32 machineVersion (the rules in force; absent below feature level 2)
+ *   'v'                         -> i32 featureLevel, i32 machineVersion (currently in effect; absent below feature level 2)
  * </pre>
- * A command writes one row: its reply goes to slot {@code serial mod window}, over the row of a reply that was acknowledged long ago, and carries the
- * acknowledgement and the time of activity along. So the truth about a session is the later of its 's' row and its newest reply. The 'd' row of a
- * session is where it was when it was last looked at: one that comes due is moved to the true deadline or expires.
- * <p>
- * Owner: the Applier.
+ *
+ * <p>Each command writes only one row, its reply. The slot is the sequence number modulo the window (rounded up to a power of two), so the row
+ * overwrites an acknowledged reply. The row also stores the acknowledgement and the activity time. A session's current state is therefore the later
+ * of its 's' row and its newest reply.
+ *
+ * <p>The 'd' row is updated lazily: when it becomes due, the session either expires or the row moves to the session's actual deadline. Owned by the
+ * Applier thread.
  */
 final class SessionRows {
     static final int REPLY_HEADER = 4 * Long.BYTES + Integer.BYTES;
@@ -48,7 +52,7 @@ final class SessionRows {
     private final ValueView view = new ValueView();
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[1 + Limits.BASE_KEY_BYTES_MAX]);
     private final UnsafeBuffer endKey = new UnsafeBuffer(new byte[SESSION_KEY]);
-    /** Holds one row; grows to the longest reply seen, which the reply's own buffer bounds. */
+    /** Scratch space for one row. Grows to fit the longest reply seen, which the reply buffer's capacity bounds. */
     private final UnsafeBuffer row = new UnsafeBuffer(new byte[SCRATCH_BYTES_MIN]);
 
     SessionRows(final Tables tables) {
@@ -107,7 +111,7 @@ final class SessionRows {
         rows.remove(key, 0, DEADLINE_KEY);
     }
 
-    /** Stands on the earliest deadline; {@link #deadlineMs()} and {@link #deadlineId()} read it. */
+    /** Moves the cursor to the earliest deadline row, for {@link #deadlineMs()} and {@link #deadlineId()}. Returns false if there is none. */
     boolean firstDeadline() {
         key.putByte(0, DEADLINE);
         return cursor.seek(key, 0, 1) && cursor.key().getByte(0) == DEADLINE;
@@ -127,7 +131,7 @@ final class SessionRows {
         rows.put(key, 0, length, row, 0, Long.BYTES);
     }
 
-    /** Id of the session of that name, or {@link SessionTable#UNKNOWN}. */
+    /** Returns the stored id of the named session, or {@link SessionTable#UNKNOWN} if there is none. */
     long idOf(final Bytes name) {
         final int length = wrapName(name);
         return rows.find(key, 0, length, view) ? view.head().getLong(0, LITTLE_ENDIAN) : SessionTable.UNKNOWN;
@@ -144,7 +148,7 @@ final class SessionRows {
         rows.put(key, 0, SESSION_KEY, row, 0, SESSION_NAME_OFFSET + name.length());
     }
 
-    /** Writes a session's row anew and keeps its name. */
+    /** Rewrites a session's row with its current sequence numbers and activity time, keeping the other fields. */
     void updateSession(final Session session) {
         final int nameLength = readSession(session.id()) - SESSION_NAME_OFFSET;
         row.putLong(0, session.lastSerial(), LITTLE_ENDIAN);
@@ -153,7 +157,7 @@ final class SessionRows {
         rows.put(key, 0, SESSION_KEY, row, 0, SESSION_NAME_OFFSET + nameLength);
     }
 
-    /** Removes everything of a session but its deadline. */
+    /** Removes all rows of a session except its deadline row. */
     void removeSession(final long id) {
         final int length = readSession(id);
         rows.remove(key, 0, SESSION_KEY);
@@ -190,9 +194,9 @@ final class SessionRows {
     }
 
     /**
-     * Copies a kept reply out.
+     * Copies a cached reply into {@code reply}.
      *
-     * @return index of the entry that it answered, or {@link SessionTable#UNKNOWN} when it is no longer kept.
+     * @return the log index of the original command, or {@link SessionTable#UNKNOWN} if the reply is no longer cached.
      */
     long readReply(final Session session, final long serial, final Reply reply) {
         wrapReply(session.id(), session.slot(serial));
@@ -212,7 +216,7 @@ final class SessionRows {
         return index;
     }
 
-    /** Stands on the first session row; see {@link #nextSession()}. */
+    /** Moves the cursor to the first session row, or returns false if there is none. Continue with {@link #nextSession()}. */
     boolean firstSession() {
         key.putByte(0, SESSION);
         return cursor.seek(key, 0, 1) && cursor.key().getByte(0) == SESSION;
@@ -222,7 +226,7 @@ final class SessionRows {
         return cursor.next() && cursor.key().getByte(0) == SESSION;
     }
 
-    /** The session of the current row, as that row has it. */
+    /** Decodes the session row at the cursor. The result does not yet reflect any newer reply rows. */
     Session session() {
         check(cursor.key().capacity() == SESSION_KEY && cursor.valueLength() >= SESSION_NAME_OFFSET, "a session has a row of the wrong length");
         cursor.value(view);
@@ -237,7 +241,10 @@ final class SessionRows {
         return session;
     }
 
-    /** Stands on the first reply row of all sessions; see {@link #nextReply()}. They come by session. */
+    /**
+     * Moves the cursor to the first reply row, or returns false if there is none. {@link #nextReply()} then visits the replies of all sessions,
+     * ordered by session.
+     */
     boolean firstReply() {
         key.putByte(0, REPLY);
         return cursor.seek(key, 0, 1) && cursor.key().getByte(0) == REPLY;
@@ -271,7 +278,7 @@ final class SessionRows {
         return cursor.valueLength() - REPLY_HEADER;
     }
 
-    /** Pages of a restored state can be what was written, and what was written no session all the same. */
+    /** Rejects an invalid row. Restored pages can have valid checksums and still contain malformed session data. */
     private static void check(final boolean isSound, final String problem) {
         if (!isSound) {
             throw new PageStateException(SessionTable.TABLE_NAME + ": " + problem);

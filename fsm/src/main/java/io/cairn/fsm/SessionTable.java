@@ -5,35 +5,40 @@ import io.cairn.fsm.page.Tables;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * Exactly-once commands: open sessions, the serial up to which each took effect, and the replies its client has not acknowledged yet, in a reserved
- * table that freezes and snapshots with the state. Owner: the Applier. Nothing of it depends on an iteration order or a clock.
- * <p>
- * For every entry the Applier calls {@link #expire} first. For a command of a session it calls {@link #check}; only if that answers {@link #NEW} it
- * applies the command and calls {@link #record}. Commands outside a session (id 0) never come here. A refused command leaves no trace: it moves
- * neither the acknowledgement nor the deadline, because a replica that restores a snapshot must come to the same state as one that did not.
- * <p>
- * Source: Ongaro's dissertation, section 6.3.
+ * Provides exactly-once execution of commands. A reserved table, which is snapshotted with the rest of the state, stores the open sessions, each
+ * session's last applied sequence number ("serial"), and the replies that its client has not acknowledged yet. The behaviour depends on neither a
+ * clock nor an iteration order. Owned by the Applier thread.
+ *
+ * <p>For every entry, the Applier first calls {@link #expire}. For a command in a session it then calls {@link #check}. Only if the result is
+ * {@link #NEW} does it apply the command and call {@link #record}. Commands without a session (id 0) bypass this class. A rejected command changes
+ * neither the acknowledgement nor the deadline, so that a replica restored from a snapshot reaches the same state as the others.
+ *
+ * <p>See Ongaro's dissertation, section 6.3.
  */
 public final class SessionTable {
-    /** Name of the reserved table. */
+    /** The name of the reserved table that stores sessions. */
     public static final String TABLE_NAME = "$sessions";
-    /** The command is the session's next one: apply it, then {@link #record} its reply. */
+    /** Result of {@link #check}: the command is the next in its session. Apply it, then {@link #record} its reply. */
     public static final int NEW = 0;
-    /** It took effect before: its reply has been copied out. */
+    /** Result of {@link #check}: the command has already been applied, and its cached reply has been copied to the caller's reply. */
     public static final int DUPLICATE = 1;
-    /** It was not executed: the reply's status says why. */
+    /** Result of {@link #check}: the command must not be applied, and the reply's status gives the reason. */
     public static final int REFUSED = 2;
     /**
-     * Pages that opening one takes at most: three rows (session, name, deadline), and the paths to those of the one it may replace. Negative, as
-     * for a command that frees: whoever finds the state full needs a session to remove something, so it may go deeper into what is kept free.
+     * The page bound for opening a session: three rows (session, name, deadline), plus the paths to the rows of a session that it may evict. The
+     * bound is negative, like that of a delete, so that it may use the admission headroom. A client needs a session in order to delete data from a
+     * full state.
      */
     public static final int OPENING_PAGES_BOUND = -24;
-    /** Answer for a session that is not open. */
+    /** Returned instead of an id or a sequence number if the session is not open. */
     public static final long UNKNOWN = -1;
-    /** No session has this id. A keep-alive for it changes nothing and succeeds; the engine commits that entry only after an fsync. */
+    /**
+     * A reserved session id for requesting an fsync. A keep-alive with this id succeeds without changing the state, and the engine commits its entry
+     * only after an fsync.
+     */
     public static final long SYNC_ID = -2;
 
-    /** Acknowledged replies longer than this leave at once; shorter ones wait in their slot to be overwritten. */
+    /** Acknowledged replies longer than this many bytes are deleted immediately. Shorter ones stay in their slot until they are overwritten. */
     private static final int SLOT_BYTES_KEPT_MAX = 256;
 
     private final Tables tables;
@@ -44,26 +49,20 @@ public final class SessionTable {
     private int machineVersion;
     private Session recent;
     private long duplicateIndex;
-    /** No deadline row is due before this; it may be early, never late. */
+    /** A lower bound on the earliest session deadline. */
     private long nextDeadlineMs;
 
-    /**
-     * Takes the table of a state, creating it where it is missing, and rebuilds the index of open sessions.
-     *
-     * @param tables of the state; empty or restored.
-     */
+    /** Opens the session table in an empty or restored state, creating it if necessary, and loads the open sessions into memory. */
     public SessionTable(final Tables tables) {
         this.tables = tables;
         restore();
     }
 
     /**
-     * Ties session ids to a history from this entry on. Does nothing if they are tied to it already.
+     * Derives session ids from the given history id, starting at a log entry. Does nothing if that history id is already in use.
      *
-     * @param historyId of the cluster.
-     * @param index     of the entry.
-     * @param isNew     true if the history starts here, which invalidates all earlier session ids and skips the table ids that the old
-     *                  history may have issued; false if it only gets its name.
+     * @param isNew true if a new history starts at this entry, as after a restore from backup. This invalidates all earlier session ids and skips the
+     *     table ids that the old history may have issued. False if an existing history is only being assigned an id.
      */
     public void enterHistory(final long historyId, final long index, final boolean isNew) {
         if (historyId != ids.historyId()) {
@@ -75,12 +74,7 @@ public final class SessionTable {
         }
     }
 
-    /**
-     * Records the rules that apply from this entry on. Neither number ever goes down.
-     *
-     * @param level   feature level of Cairn.
-     * @param version of the state machine.
-     */
+    /** Records the Cairn feature level and the state machine version that apply from the current entry on. Neither value ever decreases. */
     public void raiseRules(final int level, final int version) {
         if (level > featureLevel || version > machineVersion) {
             featureLevel = Math.max(featureLevel, level);
@@ -89,23 +83,17 @@ public final class SessionTable {
         }
     }
 
-    /** @return the feature level that {@link #raiseRules} recorded; 0 before the first call. */
+    /** Returns the feature level that {@link #raiseRules} recorded, or 0 if it has recorded none. */
     public int featureLevel() {
         return featureLevel;
     }
 
-    /** @return the version of the state machine that {@link #raiseRules} recorded; 0 before the first call. */
+    /** Returns the state machine version that {@link #raiseRules} recorded, or 0 if it has recorded none. */
     public int machineVersion() {
         return machineVersion;
     }
 
-    /**
-     * The key under which an entry would open a session.
-     *
-     * @param index of the entry.
-     * @param term  of the entry.
-     * @return what to pass to {@link #open}.
-     */
+    /** Returns an unused storage key, to pass to {@link #open}, for the session that the entry with this index and term opens. */
     public long newKey(final long index, final long term) {
         long key = ids.newKey(index, term);
         while (open.containsKey(key)) {
@@ -115,17 +103,18 @@ public final class SessionTable {
     }
 
     /**
-     * Opens a session, or resumes the one of that name. The reply is {@code i64 session id, i64 last serial, i64 acknowledged serial}, with status
-     * {@link ApplyStatus#OK}, {@link ApplyStatus#SESSION_RESUMED} or {@link ApplyStatus#SESSION_INVALID}. Where {@link Limits#SESSIONS_MAX} are open,
-     * the one that was active least recently is closed for it.
+     * Opens a session, or resumes an existing session with the same name. If {@link Limits#SESSIONS_MAX} sessions are already open, a new one evicts
+     * the least recently active.
      *
-     * @param key         from {@link #newKey}; also its id, until {@link #enterHistory}.
-     * @param timestampMs log time of the entry that opens it.
-     * @param name        to resume it by; empty: none.
-     * @param timeoutMs   log time without a command or keep-alive after which it expires; a resumed session keeps its own.
-     * @param window      most replies kept until they are acknowledged, 1 to {@link Limits#SESSION_WINDOW_MAX}.
-     * @param reply       reset by the caller.
-     * @return the session's id, or {@link #UNKNOWN} when the arguments are refused.
+     * <p>The reply is {@code i64 session id, i64 last sequence number, i64 acknowledged sequence number}, with status {@link ApplyStatus#OK} or
+     * {@link ApplyStatus#SESSION_RESUMED}. Invalid arguments yield {@link ApplyStatus#SESSION_INVALID}. The caller must reset the reply first.
+     *
+     * @param key the result of {@link #newKey}; until {@link #enterHistory} is called, it is also the session's id.
+     * @param timestampMs the log time of the entry that opens the session.
+     * @param name the name by which the session can be resumed, or empty for an anonymous session.
+     * @param timeoutMs how long, in log time, the session survives without a command or keep-alive. A resumed session keeps its original timeout.
+     * @param window the maximum number of unacknowledged replies, from 1 to {@link Limits#SESSION_WINDOW_MAX}.
+     * @return the session's id, or {@link #UNKNOWN} if the arguments are invalid.
      */
     public long open(final long key, final long timestampMs, final Bytes name, final long timeoutMs, final int window, final Reply reply) {
         if (name.length() > Limits.SESSION_NAME_BYTES_MAX || timeoutMs <= 0 || window < 1 || window > Limits.SESSION_WINDOW_MAX) {
@@ -160,13 +149,11 @@ public final class SessionTable {
     }
 
     /**
-     * Decides about a command of a session. Changes nothing.
+     * Classifies a session's command as {@link #NEW}, {@link #DUPLICATE} or {@link #REFUSED}, without modifying the session.
      *
-     * @param sessionId    id.
-     * @param serial       of the command, from 1.
-     * @param acknowledged the client has the replies up to this serial.
-     * @param reply        takes the cached reply of a duplicate, or the status of a refusal.
-     * @return {@link #NEW}, {@link #DUPLICATE} or {@link #REFUSED}.
+     * @param serial the command's sequence number, starting at 1.
+     * @param acknowledged the sequence number up to which the client has received all replies.
+     * @param reply receives the cached reply of a duplicate, or the error status of a rejected command.
      */
     public int check(final long sessionId, final long serial, final long acknowledged, final Reply reply) {
         final Session session = find(sessionId);
@@ -183,20 +170,14 @@ public final class SessionTable {
         return NEW;
     }
 
-    /** @return index of the entry whose reply {@link #check} copied out as that of a duplicate. */
+    /** Returns the log index of the original command, after {@link #check} has returned {@link #DUPLICATE}. */
     public long duplicateIndex() {
         return duplicateIndex;
     }
 
     /**
-     * Keeps the reply of the command for which {@link #check} just answered {@link #NEW}.
-     *
-     * @param sessionId    id.
-     * @param serial       of the command.
-     * @param acknowledged as given to {@link #check}.
-     * @param index        of the entry.
-     * @param timestampMs  log time of the entry.
-     * @param reply        of the machine.
+     * Caches the reply of the command for which {@link #check} has just returned {@link #NEW}. Pass the same session id, sequence number and
+     * acknowledgement, with the index and log time of the command's entry.
      */
     public void record(
         final long sessionId, final long serial, final long acknowledged, final long index, final long timestampMs, final Reply reply) {
@@ -211,12 +192,10 @@ public final class SessionTable {
     }
 
     /**
-     * Keeps a session alive without a command, and forgets acknowledged replies.
+     * Extends a session's deadline without a command, and releases acknowledged replies.
      *
-     * @param sessionId    id.
-     * @param acknowledged the client has the replies up to this serial.
-     * @param timestampMs  log time of the entry.
-     * @return {@link ApplyStatus#OK} or {@link ApplyStatus#SESSION_EXPIRED}.
+     * @param acknowledged the sequence number up to which the client has received all replies.
+     * @return {@link ApplyStatus#OK}, or {@link ApplyStatus#SESSION_EXPIRED} if the session is not open.
      */
     public int keepAlive(final long sessionId, final long acknowledged, final long timestampMs) {
         final Session session = find(sessionId);
@@ -230,10 +209,9 @@ public final class SessionTable {
     }
 
     /**
-     * Closes a session and forgets its replies.
+     * Closes a session and discards its cached replies.
      *
-     * @param sessionId id.
-     * @return {@link ApplyStatus#OK} or {@link ApplyStatus#SESSION_EXPIRED}.
+     * @return {@link ApplyStatus#OK}, or {@link ApplyStatus#SESSION_EXPIRED} if the session is not open.
      */
     public int close(final long sessionId) {
         final Session session = find(sessionId);
@@ -245,52 +223,40 @@ public final class SessionTable {
     }
 
     /**
-     * Expires sessions that are due, looking at no more than {@link Limits#SESSION_EXPIRIES_PER_ENTRY_MAX}.
-     *
-     * @param timestampMs log time of the entry.
-     * @return number of sessions expired.
+     * Closes sessions that have timed out at the given log time, and returns how many it closed. Checks at most
+     * {@link Limits#SESSION_EXPIRIES_PER_ENTRY_MAX} deadlines per call.
      */
     public int expire(final long timestampMs) {
         return timestampMs < nextDeadlineMs ? 0 : expireDue(timestampMs);
     }
 
-    /** @return whether a session is open, so that an idle leader has to log ticks. */
+    /** Returns true if any session is open. An idle leader must then log ticks, so that sessions can expire. */
     public boolean hasTimers() {
         return !open.isEmpty();
     }
 
-    /** @return log time before which no session expires. */
+    /** Returns a lower bound on the log time at which the next session expires. */
     public long nextDeadlineMs() {
         return nextDeadlineMs;
     }
 
-    /** @return number of open sessions. */
+    /** Returns the number of open sessions. */
     public int count() {
         return open.size();
     }
 
-    /**
-     * Looks a session up by its name.
-     *
-     * @param name of it.
-     * @return its id, or {@link #UNKNOWN}.
-     */
+    /** Returns the id of the named session, or {@link #UNKNOWN} if there is none. */
     public long byName(final Bytes name) {
         return name.isEmpty() || name.length() > Limits.SESSION_NAME_BYTES_MAX ? UNKNOWN : ids.idOf(rows.idOf(name));
     }
 
-    /**
-     * Last serial of a session that took effect.
-     *
-     * @param sessionId id.
-     * @return the serial, 0 before the first, or {@link #UNKNOWN}.
-     */
+    /** Returns the sequence number of a session's last applied command, 0 if it has none yet, or {@link #UNKNOWN} if the session is not open. */
     public long lastSerial(final long sessionId) {
         final Session session = find(sessionId);
         return session == null ? UNKNOWN : session.lastSerial();
     }
 
-    /** Rebuilds the index of open sessions from the tables, after they were restored. */
+    /** Reloads the open sessions into memory. Call this after the tables have been restored from a snapshot. */
     public void restore() {
         rows = new SessionRows(tables);
         recent = null;
@@ -302,7 +268,8 @@ public final class SessionTable {
             final Session session = rows.session();
             open.put(session.id(), session);
         }
-        // Two walks over the replies: which is the newest decides what is acknowledged, and that decides which lengths count.
+        // Scan the replies twice. The first pass takes each session's acknowledgement from its newest reply. The second sums the lengths of the
+        // unacknowledged replies.
         for (boolean isOn = rows.firstReply(); isOn; isOn = rows.nextReply()) {
             final Session session = open.get(rows.replySession());
             if (session == null) {
@@ -367,7 +334,7 @@ public final class SessionTable {
             }
             final Session session = open.get(rows.deadlineId());
             rows.removeDeadline(nextDeadlineMs, rows.deadlineId());
-            // A session that was closed leaves its deadline behind.
+            // The session is null if it was closed earlier, because closing a session does not remove its deadline row.
             if (session != null && session.deadlineMs() <= timestampMs) {
                 remove(session);
                 expired++;
@@ -391,7 +358,7 @@ public final class SessionTable {
         }
     }
 
-    /** The order of the map does not matter: the least of all (time, id) is the same in any order. */
+    /** Returns the least recently active session. Ties are broken by id, so the result does not depend on the map's iteration order. */
     private Session leastRecentlyActive() {
         Session least = null;
         for (final Session session : open.values()) {

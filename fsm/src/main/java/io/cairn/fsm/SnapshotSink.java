@@ -3,46 +3,32 @@ package io.cairn.fsm;
 import org.agrona.DirectBuffer;
 
 /**
- * Takes the files of a {@link MachineSnapshot}, on the Snapshotter thread. Either the bytes of a file are written here in order, or a file that the
- * machine wrote into {@link #scratchDirectory()} is adopted; both are checksummed, forced and published with the rest of the snapshot, or not at all.
- * Failures are unchecked exceptions of the storage below; the snapshot is then abandoned.
+ * Receives the files of a {@link MachineSnapshot} on the Snapshotter thread. A machine can either stream a file through {@link #begin} and
+ * {@link #write}, or create it in {@link #scratchDirectory()} and pass it to {@link #adopt}. Either way, the file is checksummed, fsynced and
+ * published atomically with the rest of the snapshot. A storage failure throws an unchecked exception and abandons the snapshot.
  */
 public interface SnapshotSink {
     /**
-     * Begins a file. The one before is complete.
+     * Finishes the current file, if any, and starts a new one.
      *
-     * @param name plain file name: letters, digits, dot, hyphen and underscore.
+     * @param name a file name consisting of letters, digits, dots, hyphens and underscores.
      */
     void begin(String name);
 
-    /**
-     * Appends bytes to the file that was begun last.
-     *
-     * @param source of the bytes.
-     * @param offset of the first byte.
-     * @param length how many.
-     */
+    /** Appends bytes to the file that the last {@link #begin} started. */
     void write(DirectBuffer source, int offset, int length);
 
-    /**
-     * Directory on the snapshot's file system, empty and private to this snapshot, as a path string of the platform.
-     *
-     * @return the directory.
-     */
+    /** Returns the path of an initially empty directory that is private to this snapshot and on the same file system. */
     String scratchDirectory();
 
     /**
-     * Adopts a file of the scratch directory (a checkpoint's file, say) without copying it.
+     * Adds a file from the scratch directory, such as a database checkpoint file, to the snapshot without copying it.
      *
-     * @param scratchPath path relative to {@link #scratchDirectory()}.
-     * @param name        plain file name in the snapshot.
+     * @param scratchPath the file's path relative to {@link #scratchDirectory()}.
+     * @param name the file's name in the snapshot, without a directory.
      */
     void adopt(String scratchPath, String name);
 
-    /**
-     * Whether the snapshot was cancelled: the machine should return early.
-     *
-     * @return true when what is written will be thrown away.
-     */
+    /** Returns true if the snapshot has been cancelled. Its files will be discarded, so the machine should stop writing and return. */
     boolean isCancelled();
 }

@@ -4,45 +4,28 @@ import org.agrona.MutableDirectBuffer;
 
 import java.util.List;
 
-/**
- * The files that a {@link MachineSnapshot} wrote, for {@link StateMachine#restore}. Checksums were verified before.
- */
+/** Gives {@link StateMachine#restore} access to the files that a {@link MachineSnapshot} wrote. The engine has already verified their checksums. */
 public interface SnapshotSource {
-    /** A source without files, for machines whose whole state is in the tables. */
+    /** A source without files, for machines that keep their entire state in the tables. */
     SnapshotSource EMPTY = new Empty();
 
-    /** @return names of the files, sorted. */
+    /** Returns the file names in sorted order. */
     List<String> names();
 
-    /**
-     * Length of a file.
-     *
-     * @param name of the file.
-     * @return bytes, or -1 when there is none of that name.
-     */
+    /** Returns the length of a file in bytes, or -1 if the snapshot has no such file. */
     long length(String name);
 
     /**
-     * Reads bytes of a file.
+     * Reads up to {@code length} bytes, starting at {@code position} in the named file, into {@code target} at {@code offset}.
      *
-     * @param name     of the file.
-     * @param position of the first byte in the file.
-     * @param target   to read into.
-     * @param offset   in the target.
-     * @param length   most bytes to read.
-     * @return bytes read, or -1 at the end of the file.
+     * @return the number of bytes read, or -1 at the end of the file.
      */
     int read(String name, long position, MutableDirectBuffer target, int offset, int length);
 
-    /**
-     * Where a file lies, for a machine that opens or links it in place. It must not be changed.
-     *
-     * @param name of the file.
-     * @return path string of the platform.
-     */
+    /** Returns the path of a file, for a machine that opens or hard-links it directly. The machine must not modify the file. */
     String path(String name);
 
-    /** The source without files. */
+    /** The implementation of {@link #EMPTY}, which has no files. */
     final class Empty implements SnapshotSource {
         private Empty() {
         }

@@ -6,19 +6,20 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Refuses commands while there is still room to apply every command that was admitted before, because running out of pages must never be the result
- * of applying one. The admitting thread reserves a command's {@link StateMachine#pagesBound} before it is logged; the Applier releases it afterwards.
- * One writer per counter.
- * <p>
- * Order: the Applier takes pages from the arena first and releases the reservation afterwards; here the releases are read first and the available
- * pages afterwards. So a page is at worst counted twice, as taken and as reserved, and never not at all.
- * <p>
- * A command that only frees pages (its bound is negative) still copies some; it may use half of the headroom, so that a full state can be emptied.
- * <p>
- * The arena may be larger than what is admitted to it, by a reserve: a log may hold more than this node would have admitted, since another one with
- * more memory led, or a machine took more pages than it had said. That is applied all the same, and only what comes after is refused. Half of the
- * reserve also takes the copies of a command, which come back once no snapshot or view needs the originals: only the command's
- * {@link StateMachine#pagesGrowth growth} must fit into what is admitted.
+ * Admission control for the size of the state. Applying a logged command must never run out of pages, so commands are rejected before they are
+ * logged. The Sequencer reserves a command's {@link StateMachine#pagesBound} before logging it, and the Applier releases the reservation after
+ * applying it. Each counter has a single writer.
+ *
+ * <p>Ordering: the Applier allocates pages from the arena before it releases the reservation, and the Sequencer reads the releases before it reads
+ * the available pages. A page may thus be counted twice, as allocated and as reserved, but is never missed.
+ *
+ * <p>A command that only deletes data (its bound is negative) still copies some pages. It may use half of the headroom, so that a full state can be
+ * emptied.
+ *
+ * <p>The arena may have a reserve beyond the admission limit. The log can contain more data than this node would have admitted, if the leader had
+ * more memory or a machine exceeded its bound. Such entries are applied using the reserve, and only later commands are rejected. Half of the reserve
+ * may also hold a command's copy-on-write pages, which are reclaimed once no snapshot or view needs the originals. Only the command's
+ * {@link StateMachine#pagesGrowth growth} must fit under the admission limit.
  */
 public final class StateAdmission {
     private static final VarHandle RELEASED;
@@ -36,31 +37,29 @@ public final class StateAdmission {
     private final long headroomPages;
     private final long reservePages;
     private volatile PageArena arena;
-    /** Sum of all reservations. Admitting thread. */
+    /** The cumulative number of pages reserved. Written by the Sequencer. */
     private long reserved;
-    /** Sum of all releases. Applier. */
+    /** The cumulative number of reserved pages that have been released. Written by the Applier. */
     private long released;
-    /** What the passing of time may take. Applier. */
+    /** The number of pages set aside for expiry to allocate. Written by the Applier. */
     private long timerPages;
-    /** Backlog of expiry. Applier. */
+    /** The number of ticks needed to clear the expiry backlog. Written by the Applier. */
     private volatile int ticksDue;
 
     /**
-     * Over an arena.
+     * Creates admission control for an arena that has no reserve.
      *
-     * @param arena         whose pages are handed out.
-     * @param headroomPages never handed out: for what apply does besides commands (expiry, sessions) and for path copies after a freeze.
+     * @param headroomPages pages kept free for expiry, sessions and copy-on-write of tree paths after a freeze.
      */
     public StateAdmission(final PageArena arena, final long headroomPages) {
         this(arena, headroomPages, 0);
     }
 
     /**
-     * Over an arena that is larger than what is admitted to it.
+     * Creates admission control for an arena that is larger than the admission limit.
      *
-     * @param arena         whose pages are handed out.
-     * @param headroomPages never handed out: for what apply does besides commands (expiry, sessions) and for path copies after a freeze.
-     * @param reservePages  of the arena, beyond what is admitted.
+     * @param headroomPages pages kept free for expiry, sessions and copy-on-write of tree paths after a freeze.
+     * @param reservePages the number of pages by which the arena exceeds the admission limit.
      */
     public StateAdmission(final PageArena arena, final long headroomPages, final long reservePages) {
         this.arena = arena;
@@ -69,46 +68,34 @@ public final class StateAdmission {
     }
 
     /**
-     * Another state takes the place of the one before. Applier; what was reserved and not released is given back by {@link #cancel}.
-     *
-     * @param other whose pages are handed out from now on, of the same bound.
+     * Switches to the arena of a replacement state, which must have the same page limit. Called by the Applier. Outstanding reservations must be
+     * returned through {@link #cancel}.
      */
     public void arena(final PageArena other) {
         arena = other;
     }
 
-    /**
-     * A headroom that suits an arena: a sixteenth of it.
-     *
-     * @param pagesMax bound on the arena's pages.
-     * @return pages.
-     */
+    /** Returns the recommended headroom for an arena of {@code pagesMax} pages: a sixteenth of it, but at least 16 pages. */
     public static long headroomFor(final int pagesMax) {
         return Math.max(16, pagesMax / 16);
     }
 
-    /** @return pages that are never handed out. */
+    /** Returns the number of pages that are kept free as headroom. */
     public long headroomPages() {
         return headroomPages;
     }
 
     /**
-     * Reserves pages for a command. Admitting thread.
+     * Reserves pages for a command. Sequencer thread only.
      *
-     * @param pagesBound of the command; negative: it only frees.
-     * @return false, and nothing reserved, when there is no room now: {@link #isFull} says whether there will be.
+     * @param pagesBound the command's {@link StateMachine#pagesBound}, which is negative if it only deletes data.
+     * @return false if there is currently no room, in which case {@link #isFull} decides between waiting and rejecting the command.
      */
     public boolean tryReserve(final int pagesBound) {
         return tryReserve(pagesBound, pagesBound);
     }
 
-    /**
-     * Reserves pages for a command that adds less to the state than it may take. Admitting thread.
-     *
-     * @param pagesBound  of the command; negative: it only frees.
-     * @param pagesGrowth of the command.
-     * @return false, and nothing reserved, when there is no room now.
-     */
+    /** Like {@link #tryReserve(int)}, for a command whose {@link StateMachine#pagesGrowth growth} is less than its page bound. */
     public boolean tryReserve(final int pagesBound, final int pagesGrowth) {
         final long releasedSoFar = (long) RELEASED.getAcquire(this);
         if (!fits(arena.availablePages() - (reserved - releasedSoFar), pagesBound, pagesGrowth)) {
@@ -119,35 +106,30 @@ public final class StateAdmission {
     }
 
     /**
-     * Whether a command has no room even if nothing that was admitted before it took any more. What is reserved is a bound that hardly any command
-     * comes near, and most of it comes back when they are applied: for that a command waits, and only a full state refuses it. Admitting thread.
-     *
-     * @param pagesBound of the command.
-     * @return true when it is to be refused with {@link ApplyStatus#STATE_FULL}.
+     * Returns true if a command would not fit even without the outstanding reservations, and so must be rejected with {@link ApplyStatus#STATE_FULL}.
+     * Reservations are generous upper bounds, and most of their pages become available again once the commands are applied. A command that is blocked
+     * only by reservations should therefore wait. Sequencer thread only.
      */
     public boolean isFull(final int pagesBound) {
         return isFull(pagesBound, pagesBound);
     }
 
-    /**
-     * As {@link #isFull(int)}, for a command that adds less to the state than it may take.
-     *
-     * @param pagesBound  of the command.
-     * @param pagesGrowth of the command.
-     * @return true when it is to be refused with {@link ApplyStatus#STATE_FULL}.
-     */
+    /** Like {@link #isFull(int)}, for a command whose {@link StateMachine#pagesGrowth growth} is less than its page bound. */
     public boolean isFull(final int pagesBound, final int pagesGrowth) {
         return !fits(arena.availablePages(), pagesBound, pagesGrowth);
     }
 
-    /** @return true while the pages of a removed range or table are being freed, so that room may come by itself. Any thread. */
+    /**
+     * Returns true while the pages of a deleted range or dropped table are being freed, so that more room may soon be available. May be called from
+     * any thread.
+     */
     public boolean isFreeing() {
         return arena.hasDroppedPages();
     }
 
     private boolean fits(final long room, final int pagesBound, final int pagesGrowth) {
         if (pagesBound < 0) {
-            // Where the state has grown beyond what is admitted, it must be possible to make it smaller.
+            // If the state has grown past the admission limit, deletes may use the reserve, so that the state can shrink again.
             final boolean isBeyond = arena.availablePages() < reservePages + headroomPages / 4;
             final boolean mayUseReserve = reservePages > 0 && (pagesGrowth == 0 || isBeyond);
             return room + pagesBound >= (mayUseReserve ? reservePages / 2 : reservePages + headroomPages / 2);
@@ -157,50 +139,42 @@ public final class StateAdmission {
     }
 
     /**
-     * Gives a reservation back after the command was applied. Applier.
+     * Releases a command's reservation after the command has been applied. Applier thread only.
      *
-     * @param pagesBound as reserved.
+     * @param pagesBound the same bound that was passed to {@code tryReserve}.
      */
     public void release(final int pagesBound) {
         RELEASED.setRelease(this, released + Math.abs((long) pagesBound));
     }
 
-    /**
-     * Keeps pages back for what expires by itself. Applier, after it applied entries.
-     *
-     * @param pages {@link StateMachine#timerPagesBound}.
-     */
+    /** Sets aside the machine's {@link StateMachine#timerPagesBound} pages for expiry. The Applier calls this after applying entries. */
     public void timerPages(final long pages) {
         if (pages != timerPages) {
             TIMER_PAGES.setRelease(this, pages);
         }
     }
 
-    /**
-     * Publishes the backlog of expiry. Applier, after it applied entries.
-     *
-     * @param ticks {@link StateMachine#ticksDue}.
-     */
+    /** Publishes the machine's expiry backlog, {@link StateMachine#ticksDue}. The Applier calls this after applying entries. */
     public void ticksDue(final int ticks) {
         if (ticks != ticksDue) {
             ticksDue = ticks;
         }
     }
 
-    /** @return ticks that would free pages by expiring what is already due. Any thread. */
+    /** Returns the number of ticks needed to evict everything that has already expired, which would free pages. May be called from any thread. */
     public int ticksDue() {
         return ticksDue;
     }
 
-    /** Everything that was admitted is applied, so nothing is reserved. Admitting thread, once it has seen that. */
+    /** Clears all outstanding reservations. The Sequencer calls this once it has seen that every admitted command has been applied. */
     public void settle() {
         reserved = (long) RELEASED.getAcquire(this);
     }
 
     /**
-     * Gives a reservation back whose command did not reach the log. Admitting thread.
+     * Cancels the reservation of a command that was not logged. Sequencer thread only.
      *
-     * @param pagesBound as reserved.
+     * @param pagesBound the same bound that was passed to {@code tryReserve}.
      */
     public void cancel(final int pagesBound) {
         reserved -= Math.abs((long) pagesBound);

@@ -14,13 +14,14 @@ import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
- * One number for the logical content of a state: equal for equal content, whatever the pages look like. It covers the user tables (name, and every
- * key, value and expiry in order), and with the system tables sessions and configuration too. A key that has expired at the log time of the digest
- * does not count, whether it was evicted yet or not; nor does the expiry index, which only repeats what the values say. Tables are hashed one by one
- * and summed, so that the order in which they were created does not count either.
+ * Computes a 64-bit hash of the logical content of a state, independent of its page layout. The digest covers each user table's name and its keys,
+ * values and expiry times in key order. It can optionally include the system tables for sessions and configuration.
+ *
+ * <p>Keys that have expired at the digest's log time are excluded, even if they have not been evicted yet. The expiry index is excluded too, because
+ * it is derived from the values. The hashes of the tables are summed, so the order in which the tables were created does not matter.
  */
 public final class StateDigest {
-    /** A row costs about as much as so many bytes beside its own. */
+    /** The fixed cost of hashing a row, expressed in bytes for the work budget of {@link #doWork}. */
     private static final int ROW_BYTES = 32;
 
     private final ContentHash hash = new ContentHash();
@@ -34,7 +35,10 @@ public final class StateDigest {
     private BTreeCursor cursor;
     private boolean isOn;
     private boolean isUser;
-    /** An upgrade of Cairn adds the row of the rules, and must not change the digest of a state. */
+    /**
+     * True if the current table's row for the feature level and machine version is skipped. Upgrading Cairn adds that row, and must not change the
+     * digest.
+     */
     private boolean skipsRules;
     private long rows;
     private long sum;
@@ -57,11 +61,10 @@ public final class StateDigest {
     }
 
     /**
-     * Begins a digest of every byte of every table, whatever the bytes mean to the machine, that is computed little by little with
-     * {@link #doWork}: what two replicas at one index are compared by.
+     * Starts a digest of the raw bytes of all tables, for comparing replicas at the same log index. Call {@link #doWork} until {@link #isDone()} is
+     * true.
      *
-     * @param tables of the pinned state, which stays pinned.
-     * @return the digest, not {@link #isDone()} yet.
+     * @param tables the tables of a state that must stay pinned until the digest is done.
      */
     public static StateDigest begin(final ReadTables tables) {
         return new StateDigest(tables, 0, true, name -> true);
@@ -73,12 +76,10 @@ public final class StateDigest {
     }
 
     /**
-     * Digest of a pinned state. Any thread that holds the pin; allocates a few flyweights.
+     * Computes the digest of a pinned key-value state. Any thread that holds the pin may call this. Allocates a few flyweights.
      *
-     * @param tables        of the pinned state.
-     * @param logTimeMs     of the state: that of the last entry applied.
-     * @param includeSystem whether sessions and configuration count.
-     * @return 64-bit digest.
+     * @param logTimeMs the log time of the last entry applied to the state.
+     * @param includeSystem whether to include sessions and configuration.
      */
     public static long of(final ReadTables tables, final long logTimeMs, final boolean includeSystem) {
         return new StateDigest(
@@ -87,32 +88,28 @@ public final class StateDigest {
     }
 
     /**
-     * Digest of the tables of a machine that is not the key-value one: names, keys and values as bytes, whatever they mean to it. Sessions
-     * do not count.
+     * Computes the digest of a custom state machine's tables from an open view. Table names, keys and values are hashed as opaque bytes, and sessions
+     * are excluded.
      *
-     * @param view open.
-     * @return 64-bit digest; 0 where the machine has no tables.
+     * @return the digest, or 0 if there are no tables to hash.
      */
     public static long ofBytes(final ReadView view) {
         return new StateDigest(view.tables(), 0, true, name -> !SessionTable.TABLE_NAME.equals(name)).complete();
     }
 
     /**
-     * Digest of a read view.
+     * Computes the digest of the key-value state in an open read view.
      *
-     * @param view          open.
-     * @param includeSystem whether sessions and configuration count.
-     * @return 64-bit digest.
+     * @param includeSystem whether to include sessions and configuration.
      */
     public static long of(final ReadView view, final boolean includeSystem) {
         return of(view.tables(), view.logTimeMs(), includeSystem);
     }
 
     /**
-     * Goes on for a while.
+     * Hashes approximately {@code bytes} more bytes of the state.
      *
-     * @param bytes to look at, about.
-     * @return bytes looked at, about; 0 when it {@link #isDone()}.
+     * @return the approximate number of bytes processed, or 0 if the digest is already complete.
      */
     public long doWork(final long bytes) {
         long done = 0;
@@ -128,12 +125,16 @@ public final class StateDigest {
         return done;
     }
 
-    /** @return true when the {@link #value()} is that of the whole state. */
+    /** Returns true once the entire state has been hashed and {@link #value()} is available. */
     public boolean isDone() {
         return turn == tableIds.length;
     }
 
-    /** @return 64-bit digest. */
+    /**
+     * Returns the 64-bit digest.
+     *
+     * @throws IllegalStateException if the digest is not complete yet.
+     */
     public long value() {
         if (!isDone()) {
             throw new IllegalStateException("the digest is not computed yet");

@@ -3,175 +3,161 @@ package io.cairn.fsm;
 import org.agrona.DirectBuffer;
 
 /**
- * A deterministic state machine driven by the replicated log: {@link #apply}, {@link #snapshot} and {@link #restore}, plus {@link #query}.
- * <p>
- * The same entries in the same order must give the same state and the same replies on every replica: an implementation reads no clock, draws no
- * random number and depends on no iteration order of a hash table. {@link #validate}, {@link #pagesBound}, {@link #ticksBound} and
- * {@link #featureLevel} are called by the thread that admits commands to the log, concurrently with the Applier, and therefore touch no mutable state
- * of the machine. All other methods are called by one thread, the Applier (by one at a time with {@code threading.mode=callers}).
- * <p>
- * An exception thrown by {@code apply}, {@code tick}, {@code upgrade} or {@code restore} stops the node: the state may have diverged.
+ * A deterministic state machine driven by the replicated log. The main methods are {@link #apply}, {@link #query}, {@link #snapshot} and
+ * {@link #restore}.
+ *
+ * <p>The same entries in the same order must produce the same state and the same replies on every replica. An implementation must therefore not read
+ * a clock, draw random numbers or depend on the iteration order of a hash table.
+ *
+ * <p>The Sequencer, the thread that admits commands to the log, calls {@link #validate}, {@link #pagesBound}, {@link #pagesGrowth},
+ * {@link #ticksBound} and {@link #featureLevel}. These methods run concurrently with the others and must not access the machine's mutable state. The
+ * Applier thread calls all other methods. With {@code threading.mode=callers}, application threads take turns as the Applier, one at a time.
+ *
+ * <p>An exception from {@code apply}, {@code tick}, {@code upgrade} or {@code restore} stops the node, because its state may have diverged.
  */
 public interface StateMachine extends AutoCloseable {
 
     /**
-     * Called once, before anything else, with the (empty or restored) tables that the engine freezes and snapshots.
+     * Initializes the machine. Called once, before any other method.
      *
-     * @param context limits and tables of this node.
+     * @param context provides this node's limits and the tables, which are empty or already restored from a snapshot.
      */
     void open(StateMachineContext context);
 
     /**
-     * Applies one committed command. A command that cannot be decoded answers {@link ApplyStatus#BAD_COMMAND} and changes nothing.
+     * Applies one committed command. If the command cannot be decoded, reply with {@link ApplyStatus#BAD_COMMAND} and leave the state unchanged.
      *
-     * @param entry valid during the call only.
-     * @param reply reset by the caller; takes the status and at most {@link Reply#capacity()} bytes.
+     * @param entry the log entry that holds the command; valid only during the call.
+     * @param reply receives the status and at most {@link Reply#capacity()} bytes; the caller has already reset it.
      */
     void apply(LogEntry entry, Reply reply);
 
     /**
-     * The newest version of the rules that this code implements. Raise it whenever a command or tick would get another effect or reply than before,
-     * and keep the earlier rules: {@link LogEntry#machineVersion()} says which ones apply to an entry. A state starts at version 0, and a log entry
-     * raises its version once the code of every member supports a higher one. Code below the version of its state refuses to start.
+     * Returns the newest version of the machine's behaviour that this code implements, as a non-negative constant. Raise it whenever the effect or
+     * the reply of a command or tick changes, and keep the old behaviour: {@link LogEntry#machineVersion()} selects the version for each entry.
      *
-     * @return a constant, not negative.
+     * <p>A state starts at version 0. The leader logs an entry that raises the version once every member supports a higher one. A node refuses to
+     * start if its code has a lower version than its state.
      */
     default int version() {
         return 0;
     }
 
     /**
-     * Called for the entry that raises the version, before any command is applied under it. This is the place to create tables and to convert rows;
-     * it must be deterministic, like {@link #apply}. One entry may skip several versions.
+     * Migrates the state to a new version. Called for the entry that raises the version, before any command is applied under that version. Create
+     * tables and convert rows here. Like {@link #apply}, this method must be deterministic. One entry may skip several versions.
      *
-     * @param entry       without a payload; its {@link LogEntry#machineVersion()} is the new version.
-     * @param fromVersion the version until now.
+     * @param entry an entry without a payload, whose {@link LogEntry#machineVersion()} is the new version.
+     * @param fromVersion the previous version.
      */
     default void upgrade(final LogEntry entry, final int fromVersion) {
     }
 
     /**
-     * Whether {@link #expect} and {@link #prepare} are worth their time now. Asked before every few commands.
-     *
-     * @return false while prefetching would gain nothing.
+     * Returns whether the machine currently benefits from prefetching through {@link #expect} and {@link #prepare}. The Applier checks this once
+     * every few commands.
      */
     default boolean isLookingAhead() {
         return true;
     }
 
     /**
-     * Announces a command that will soon be applied, so that {@link #prepare} can prefetch what several of them need at once. A hint: it changes
-     * nothing, neither in the state nor in any reply, and it may come for commands that are never applied, or not come at all.
+     * Announces an upcoming command, so that {@link #prepare} can prefetch the data for several commands at once. This is only a hint and must not
+     * affect the state or any reply. An announced command may never be applied, and a command may be applied without being announced.
      *
-     * @param command of which {@code length} bytes at {@code offset} may be the command: nothing of them has been verified.
-     * @param offset  of the command.
-     * @param length  of the command in bytes.
+     * @param command holds the command's bytes, which have not been verified and may be malformed.
      */
     default void expect(final DirectBuffer command, final int offset, final int length) {
     }
 
     /**
-     * The commands that {@link #expect} announced since the last call come next, in that order.
+     * Prefetches data for the commands that {@link #expect} announced since the previous call. Those commands are applied next, in the order
+     * announced.
      */
     default void prepare() {
     }
 
     /**
-     * Log time moved without a command (an idle leader's tick, an entry of the protocol): expire what is due, a bounded number at a time.
+     * Advances log time for an entry that has no command, such as an idle leader's tick or a protocol entry. Expire items that are due here, a
+     * bounded number per call.
      *
-     * @param entry without a payload for the machine; only index, term and timestamp count.
+     * @param entry supplies the index, term and timestamp; it has no payload for the machine.
      */
     default void tick(final LogEntry entry) {
     }
 
     /**
-     * Answers a read-only request between two entries.
+     * Answers a read-only request. Called between two log entries.
      *
-     * @param request   of which {@code length} bytes at {@code offset} are the query.
-     * @param offset    of the query.
-     * @param length    of the query in bytes.
-     * @param logTimeMs the log time of the read: what expires at or before it is absent.
-     * @param reply     reset by the caller.
+     * @param logTimeMs the log time of the read; treat items that expire at or before this time as absent.
+     * @param reply receives the status and the result; the caller has already reset it.
      */
     void query(DirectBuffer request, int offset, int length, long logTimeMs, Reply reply);
 
-    /**
-     * Whether state waits for log time to move, so that an idle leader has to log ticks.
-     *
-     * @return true while something will expire.
-     */
+    /** Returns true while the state contains items that will expire. An idle leader then logs ticks to advance log time. */
     default boolean hasTimers() {
         return false;
     }
 
     /**
-     * When something expires next, so that an idle leader logs a tick just then. Asked while {@link #hasTimers()}.
+     * Returns the log time of the next expiry, so that an idle leader can log a tick at that time. An earlier time is also allowed. Called only while
+     * {@link #hasTimers()} is true.
      *
-     * @return log time, or an earlier one; {@link Long#MAX_VALUE} where it is not known, and ticks come every {@code log.tick.interval}.
+     * @return {@link Long#MAX_VALUE} if the time is unknown; the leader then logs a tick every {@code log.tick.interval}.
      */
     default long nextTimerMs() {
         return Long.MAX_VALUE;
     }
 
     /**
-     * How many more calls of {@link #tick} it takes to expire what is already due. The leader logs that many ticks without delay. Applier.
+     * Returns how many more {@link #tick} calls are needed to expire everything that is already due, or 0 if there is no backlog. The leader logs
+     * that many ticks without delay. Called on the Applier.
      *
-     * @param logTimeMs of the last applied entry.
-     * @param limit     at which counting may stop.
-     * @return number of ticks; 0 if there is no backlog.
+     * @param logTimeMs the log time of the last applied entry.
+     * @param limit the implementation may stop counting at this many ticks.
      */
     default int ticksDue(final long logTimeMs, final int limit) {
         return 0;
     }
 
     /**
-     * How many ticks it takes to expire the timers that a command sets, beyond what one entry expires. While timers are due, the leader logs that
-     * many after the command, so that writers cannot outrun expiry. Pure, and called on the admitting thread after {@link #validate}.
-     *
-     * @param command of which {@code length} bytes at {@code offset} are the command.
-     * @param offset  of the command.
-     * @param length  of the command in bytes.
-     * @return number of ticks.
+     * Returns how many extra ticks are needed to expire the timers that a command sets, beyond those that one entry expires. While timers are due,
+     * the leader logs that many ticks after the command, so that expiry keeps up with writers. Called on the Sequencer after {@link #validate}; must
+     * depend only on the command.
      */
     default int ticksBound(final DirectBuffer command, final int offset, final int length) {
         return 0;
     }
 
     /**
-     * The feature level of Cairn that every member needs to apply a command; a cluster below it refuses the command. Override it only to delegate to
-     * a {@link KeyValueStateMachine}. Pure, and called on the admitting thread after {@link #validate}.
-     *
-     * @param command of which {@code length} bytes at {@code offset} are the command.
-     * @param offset  of the command.
-     * @param length  of the command in bytes.
-     * @return the level; 0 for a command that every release applies.
+     * Returns the Cairn feature level that every member needs in order to apply a command, or 0 if every release can apply it. A cluster below that
+     * level rejects the command. Override this method only to delegate to a {@link KeyValueStateMachine}. Called on the Sequencer after
+     * {@link #validate}; must depend only on the command.
      */
     default int featureLevel(final DirectBuffer command, final int offset, final int length) {
         return 0;
     }
 
     /**
-     * Upper bound on the pages that the passing of time alone may take from the arena while everything touched has to be copied. Expiry cannot be
-     * rejected, so admission reserves these pages. Applier.
-     *
-     * @return pages; 0 for a machine without timers or without pages.
+     * Returns an upper bound on the pages that expiry may allocate, assuming that every page it modifies has to be copied. Expiry cannot be rejected,
+     * so admission control reserves these pages. A machine without timers or without tables returns 0. Called on the Applier.
      */
     default long timerPagesBound() {
         return 0;
     }
 
     /**
-     * Captures the current state, to be persisted later on another thread. O(1); called between two entries.
+     * Captures the current state, which another thread persists later. Called between two log entries; should take O(1) time.
      *
-     * @return {@link MachineSnapshot#IN_TABLES} where the whole state lives in the context's tables.
+     * @return {@link MachineSnapshot#IN_TABLES} if the entire state is stored in the context's tables.
      */
     MachineSnapshot snapshot();
 
     /**
-     * Restores the state from a snapshot. The context's tables have been restored already. The default suits a machine that keeps
-     * everything in them, and fails if the snapshot has files that would otherwise be ignored.
+     * Restores the state from a snapshot, after the engine has restored the context's tables. The default implementation suits a machine that keeps
+     * all its state in tables. It throws if the snapshot contains machine files, so that they are not silently ignored.
      *
-     * @param source what {@link MachineSnapshot#writeTo} wrote; empty where the state is in the tables.
+     * @param source the files that {@link MachineSnapshot#writeTo} wrote; empty if all state is in the tables.
      */
     default void restore(final SnapshotSource source) {
         if (!source.names().isEmpty()) {
@@ -180,47 +166,36 @@ public interface StateMachine extends AutoCloseable {
     }
 
     /**
-     * Checks a command before it is logged. Pure, and called on the admitting thread.
+     * Checks a command before it is logged. Called on the Sequencer; must depend only on the command.
      *
-     * @param command of which {@code length} bytes at {@code offset} are the command.
-     * @param offset  of the command.
-     * @param length  of the command in bytes.
-     * @return 0, or the negative {@link ApplyStatus} with which the command is refused.
+     * @return 0 to accept the command, or a negative {@link ApplyStatus} to reject it.
      */
     int validate(DirectBuffer command, int offset, int length);
 
     /**
-     * Upper bound on the pages that applying a command may take from the arena, so that admission can refuse it while there is room to apply
-     * everything admitted before. Pure, and called on the admitting thread after {@link #validate} accepted the command.
-     * <p>
-     * The default covers a few rows plus three times the command's bytes. Override it if one command writes more. A machine whose commands can free
-     * pages must identify those here; otherwise a full state also rejects the commands that would make room.
+     * Returns an upper bound on the pages that applying a command may allocate. Admission control uses the bound to reject a command before it is
+     * logged, so that every logged command has room to be applied. Called on the Sequencer after {@link #validate} has accepted the command; must
+     * depend only on the command.
      *
-     * @param command of which {@code length} bytes at {@code offset} are the command.
-     * @param offset  of the command.
-     * @param length  of the command in bytes.
-     * @return pages; negative: that many, for a command that only frees; 0 for a machine that keeps nothing in the arena.
+     * <p>The default covers a few rows plus three times the command's length. Override it if a command writes more. If some commands free pages,
+     * identify them with a negative bound; otherwise a full state also rejects the commands that would make room.
+     *
+     * @return the number of pages, negated for a command that only deletes data; 0 for a machine that stores nothing in the tables.
      */
     default int pagesBound(final DirectBuffer command, final int offset, final int length) {
         return 32 + length / 1_024;
     }
 
     /**
-     * About how many pages the state is larger after a command, where that is much less than its {@link #pagesBound}, which includes copies. This
-     * is what must fit under {@code state.memory.max}. Pure, and called on the admitting thread, only when the bound does not fit.
-     *
-     * @param command of which {@code length} bytes at {@code offset} are the command.
-     * @param offset  of the command.
-     * @param length  of the command in bytes.
-     * @return pages; 0 for a command that adds nothing.
+     * Estimates how many pages a command adds to the state, or 0 if it adds none. Only this growth must fit under {@code state.memory.max}. Override
+     * this method if the growth is much less than {@link #pagesBound}, which also counts temporary copy-on-write pages. Called on the Sequencer, only
+     * if the bound does not fit; must depend only on the command.
      */
     default int pagesGrowth(final DirectBuffer command, final int offset, final int length) {
         return pagesBound(command, offset, length);
     }
 
-    /**
-     * Releases what {@link #open} took. The tables belong to the engine and stay open.
-     */
+    /** Releases the resources that {@link #open} acquired. The tables belong to the engine and stay open. */
     @Override
     default void close() {
     }

@@ -3,8 +3,8 @@ package io.cairn.fsm;
 import io.cairn.fsm.page.Tables;
 
 /**
- * What a state machine is opened with: the tables that the engine freezes and snapshots, and this node's limits. Set, then {@link #conclude()}, once,
- * by the thread that launches the engine; read-only afterwards.
+ * Gives a state machine its tables, which the engine snapshots, and this node's limits. The thread that launches the engine sets the values and calls
+ * {@link #conclude()} once. The context is read-only afterwards.
  */
 public final class StateMachineContext {
     private Tables tables;
@@ -12,59 +12,49 @@ public final class StateMachineContext {
     private int machineVersion;
     private boolean isConcluded;
 
-    /**
-     * Sets the tables. They belong to the engine.
-     *
-     * @param tables of the state; empty or restored.
-     * @return this.
-     */
+    /** Sets the tables, which may be empty or restored from a snapshot. The engine keeps ownership of them. */
     public StateMachineContext tables(final Tables tables) {
         this.tables = tables;
         return this;
     }
 
-    /** @return the tables of the state. */
+    /** Returns the tables in which the machine stores its state. */
     public Tables tables() {
         return tables;
     }
 
     /**
-     * Limits values that may enter the log here. A value that is in the log already is applied whatever this limit says.
+     * Sets the maximum length of a value that this node admits to the log. Values that are already in the log are applied regardless of this limit.
      *
-     * @param valueBytesMax in bytes, 1 to {@link Limits#VALUE_BYTES_CAP}.
-     * @return this.
+     * @param valueBytesMax the limit in bytes, from 1 to {@link Limits#VALUE_BYTES_CAP}.
      */
     public StateMachineContext valueBytesMax(final int valueBytesMax) {
         this.valueBytesMax = valueBytesMax;
         return this;
     }
 
-    /** @return longest value that may enter the log here, in bytes. */
+    /** Returns the maximum length in bytes of a value that this node admits to the log. */
     public int valueBytesMax() {
         return valueBytesMax;
     }
 
-    /**
-     * Sets the version of the state that the machine is opened on.
-     *
-     * @param machineVersion see {@link StateMachine#version()}.
-     * @return this.
-     */
+    /** Sets the {@linkplain StateMachine#version() machine version} of the state that is being opened. */
     public StateMachineContext machineVersion(final int machineVersion) {
         this.machineVersion = machineVersion;
         return this;
     }
 
-    /** @return the version of the restored state, 0 for an empty one; {@link StateMachine#upgrade} announces later ones. */
+    /**
+     * Returns the machine version of the restored state, or 0 for an empty state. Later version changes arrive through {@link StateMachine#upgrade}.
+     */
     public int machineVersion() {
         return machineVersion;
     }
 
     /**
-     * Checks what was set.
+     * Validates the settings.
      *
-     * @return this.
-     * @throws IllegalStateException that names what is wrong.
+     * @throws IllegalStateException if a setting is missing or out of range, or if the context has already been concluded.
      */
     public StateMachineContext conclude() {
         if (isConcluded) {

@@ -6,7 +6,8 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * How a value lies in a table of the key-value machine, and in the reply to a get:
+ * The encoding of a value in a key-value table and in a get reply:
+ *
  * <pre>
  *   never expires   +------+-----------------
  *                   | u8 0 | value bytes ...
@@ -15,19 +16,21 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *                   | u8 1 | i64 expiryMs | i64 expiryId | value bytes ...
  *                   +------+--------------+--------------+-----------------
  * </pre>
- * Integers are little-endian. {@code expiryMs} is the log time at which the key is gone; {@code expiryId} names its row in the expiry index.
- * <p>
- * The leading zero of a value without expiry is not written anywhere: it is the high byte of the 32-bit length in front of the value in the command
- * itself, which is zero because values are shorter than 16 MiB. So the value goes from the log into the page in one copy.
+ *
+ * <p>Integers are little-endian. {@code expiryMs} is the log time at which the key expires, and {@code expiryId} identifies its row in the expiry
+ * index.
+ *
+ * <p>For a value without expiry, the leading zero is taken from the command itself. It is the high byte of the 32-bit length before the value, which
+ * is always zero because values are shorter than 16 MiB. The header and value can therefore be copied from the log to the page in one operation.
  */
 public final class StoredValue {
-    /** Form of a value that never expires. */
+    /** The first byte of a stored value that never expires. */
     public static final byte PLAIN = 0;
-    /** Form of a value that expires. */
+    /** The first byte of a stored value that has an expiry time. */
     public static final byte EXPIRING = 1;
-    /** Bytes before a value that never expires. */
+    /** The header length in bytes of a value that never expires. */
     public static final int PLAIN_HEADER = 1;
-    /** Bytes before a value that expires. */
+    /** The header length in bytes of a value that has an expiry time. */
     public static final int EXPIRING_HEADER = 1 + Long.BYTES + Long.BYTES;
 
     private static final int EXPIRY_OFFSET = 1;
@@ -36,36 +39,17 @@ public final class StoredValue {
     private StoredValue() {
     }
 
-    /**
-     * Bytes in front of the value.
-     *
-     * @param buffer of the stored value.
-     * @param offset of the stored value.
-     * @return 1 or 17.
-     */
+    /** Returns the header length of the stored value at {@code offset}: 1 byte, or 17 if it has an expiry time. */
     public static int headerLength(final DirectBuffer buffer, final int offset) {
         return buffer.getByte(offset) == PLAIN ? PLAIN_HEADER : EXPIRING_HEADER;
     }
 
-    /**
-     * Log time at which the key is gone.
-     *
-     * @param buffer of the stored value.
-     * @param offset of the stored value.
-     * @return milliseconds since the Unix epoch, or {@link Long#MAX_VALUE} when it never expires.
-     */
+    /** Returns the log time at which a stored value expires, in milliseconds since the Unix epoch, or {@link Long#MAX_VALUE} if it never expires. */
     public static long expiryMs(final DirectBuffer buffer, final int offset) {
         return buffer.getByte(offset) == PLAIN ? Long.MAX_VALUE : buffer.getLong(offset + EXPIRY_OFFSET, LITTLE_ENDIAN);
     }
 
-    /**
-     * Whether the key is gone at a log time.
-     *
-     * @param buffer    of the stored value.
-     * @param offset    of the stored value.
-     * @param logTimeMs of the read.
-     * @return true when it expired at or before that time.
-     */
+    /** Returns true if a stored value expires at or before {@code logTimeMs}. */
     public static boolean isExpired(final DirectBuffer buffer, final int offset, final long logTimeMs) {
         return buffer.getByte(offset) != PLAIN && buffer.getLong(offset + EXPIRY_OFFSET, LITTLE_ENDIAN) <= logTimeMs;
     }

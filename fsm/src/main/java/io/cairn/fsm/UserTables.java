@@ -11,8 +11,8 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.collections.Int2ObjectHashMap;
 
 /**
- * The user's tables of the live state: the default one under id 0, named ones under the ids of {@link Tables}. Reserved tables, whose names begin
- * with {@code $}, are out of reach. Owner: the Applier.
+ * Provides access to the user tables of the live state. The default table has id 0, and named tables have their {@link Tables} ids. Reserved tables,
+ * whose names start with {@code $}, are hidden. Owned by the Applier thread.
  */
 final class UserTables implements ReadTableSource {
     private final Tables tables;
@@ -34,12 +34,7 @@ final class UserTables implements ReadTableSource {
         return name.startsWith("$");
     }
 
-    /**
-     * A table by the id that a command names.
-     *
-     * @param tableId 0 for the default table.
-     * @return its tree, or null.
-     */
+    /** Returns the tree for a table id as commands use it (0 for the default table), or null if there is no such table. */
     BTree tree(final int tableId) {
         if (tableId == KeyValueCommands.DEFAULT_TABLE) {
             return defaultTable.tree;
@@ -48,12 +43,14 @@ final class UserTables implements ReadTableSource {
         return table == null ? null : table.tree;
     }
 
-    /** A user table by the id of its tree, as the expiry index has it; null when it was dropped. */
+    /**
+     * Returns the user table with the given {@link BTree#tableId()}, which is the id that the expiry index stores, or null if the table was dropped.
+     */
     BTree treeById(final int treeId) {
         return treeId == defaultTable.tree.tableId() ? defaultTable.tree : tree(treeId);
     }
 
-    /** The id by which commands name a tree. */
+    /** Returns the table id that commands use for a tree, which is 0 for the default table. */
     int idOf(final BTree tree) {
         return tree == defaultTable.tree ? KeyValueCommands.DEFAULT_TABLE : tree.tableId();
     }
@@ -87,25 +84,25 @@ final class UserTables implements ReadTableSource {
         });
     }
 
-    /** One more may be created: there are not too many, and an id is left for it. */
+    /** Returns true if another table can be created: the table limit has not been reached and an unused id remains. */
     boolean hasRoom() {
         return named.size() < Limits.TABLES_MAX && tables.nextTableId() < Integer.MAX_VALUE;
     }
 
-    /** Creates a table that is not there and answers its id. */
+    /** Creates a table, which must not exist yet, and returns its id. */
     int create(final String name) {
         final BTree tree = tables.create(name);
         named.put(tree.tableId(), new UserTable(tree));
         return tree.tableId();
     }
 
-    /** Drops a table that is there. */
+    /** Drops a table, which must exist. */
     void drop(final String name) {
         named.remove(tables.tableId(name));
         tables.drop(name);
     }
 
-    /** A tree and the one cursor that queries use on it. */
+    /** A table's B-tree, with a single cursor that all queries reuse. */
     private static final class UserTable implements ReadTable {
         private final BTree tree;
         private BTreeCursor cursor;

@@ -5,8 +5,8 @@ import org.agrona.DirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Reads length-prefixed data and group headers of a message, never past its end: every length is compared with the bytes at hand before it is used.
- * A flyweight of one thread.
+ * A flyweight that reads a message's group headers and length-prefixed fields. It checks every length against the remaining bytes, so it never reads
+ * past the end of the message. Not thread-safe.
  */
 final class VarDataReader {
     private DirectBuffer buffer;
@@ -27,12 +27,7 @@ final class VarDataReader {
         return end;
     }
 
-    /**
-     * Takes a block of fixed length.
-     *
-     * @param length of the block in bytes.
-     * @return its offset, or -1 when the message ends before it does.
-     */
+    /** Consumes a block of {@code length} bytes. Returns the block's offset, or -1 if the message is too short. */
     int block(final int length) {
         if (length > end - limit) {
             return -1;
@@ -43,10 +38,8 @@ final class VarDataReader {
     }
 
     /**
-     * Takes data with its 32-bit length in front.
-     *
-     * @param data to put over it.
-     * @return false when the message ends before it does.
+     * Consumes a field with a 32-bit length prefix and points {@code data} at its content. Returns false if the length is negative or the message is
+     * too short.
      */
     boolean next(final Bytes data) {
         final int available = end - limit - Integer.BYTES;

@@ -18,28 +18,30 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The last few puts of the live state, which are not in their trees yet. A put into a large tree waits for memory several times in a row; the puts
- * of a buffer wait together ({@link LookupBatch}).
- * <p>
- * The state is the trees overlaid with the buffer. Every other change, query and freeze flushes the buffer first, so only {@link LiveState} ever
- * sees it, and nothing stored depends on it: after a crash its puts are replayed from the log like any others.
+ * Holds the most recent puts of the live state before they are inserted into their trees. A put into a large tree causes several dependent cache
+ * misses. Buffering lets a {@link LookupBatch} overlap the misses of several puts.
+ *
+ * <p>The logical state is the trees overlaid with this buffer. Every other command, query and freeze flushes the buffer first, so only
+ * {@link LiveState} readers see it. Nothing on disk depends on it: after a crash, its puts are replayed from the log like any others.
+ *
  * <pre>
  *   append, for version v + 1                        read, at version v
- *   a1  in an empty buffer: reused = v + 1, fence    r1  n = count (acquire)
- *   a2  fill the next slot, tagged v + 1             r2  look at the slots below n that are tagged v or less
+ *   a1  if empty: reused = v + 1, fence              r1  n = count (acquire)
+ *   a2  fill the next slot, tagged v + 1             r2  search the slots below n that are tagged v or less
  *   a3  count + 1 (release)                          r3  load-load fence
- *   flush                                            r4  found: accept it if reused &lt;= v
+ *   flush                                            r4  found: accept the value if reused &lt;= v
  *   f1  for each slot: put, publish a version            not found: read the tree at v
  *   f2  count = 0 (release)
  * </pre>
- * Slots do not change between a3 and the next a1, so r4 accepts only intact ones. If a reader misses a put because it saw f2 or a later a2, it also
- * sees the page stamps of f1, so its read of the tree has the put or is rejected ({@link PageVersions}).
- * <p>
- * Owner: the Applier, except where a method says otherwise.
+ *
+ * <p>Slots do not change between a3 and the next a1, so r4 accepts only intact slots. If a reader misses a put because it saw f2 or a later a2, it
+ * also sees the page versions that f1 wrote. Its read of the tree then either includes the put or fails validation (see {@link PageVersions}).
+ *
+ * <p>Owned by the Applier thread, except for the methods that state otherwise.
  */
 final class WriteBuffer {
     static final int CAPACITY = LookupBatch.CAPACITY;
-    /** Pages that a flush may take: for each put a leaf, its sibling, a split and two overflow pages. */
+    /** The maximum number of pages that a flush allocates. Each put may copy a leaf and its sibling, split a leaf, and use two overflow pages. */
     static final int PAGES_BOUND = 5 * CAPACITY;
 
     private static final int KEY_BYTES_MAX = 128;
@@ -62,7 +64,7 @@ final class WriteBuffer {
     private final LookupBatch lookups;
     private final int keyBytesMax;
     private final int putBytesMax;
-    /** For each slot its key, then its {@link StoredValue}. */
+    /** The data of all slots: each slot's key, followed by its {@link StoredValue}. */
     private final byte[] bytes;
     private final UnsafeBuffer buffer;
     private final int[] hashes = new int[CAPACITY];
@@ -70,7 +72,8 @@ final class WriteBuffer {
     private boolean isSuspended;
     private int end;
     private int count;
-    @SuppressWarnings("unused") // Through REUSED.
+    @SuppressWarnings("unused") // The version at which the slots were last reused; reads at older versions are invalid. Accessed through the
+                                // {@code REUSED} handle.
     private long reusedVersion;
 
     private static final class Slot {
@@ -100,7 +103,10 @@ final class WriteBuffer {
         return count < CAPACITY && suits(key.length(), value.length());
     }
 
-    /** Any thread, to which a suspension may show late. */
+    /**
+     * Returns true if buffering is active and a put of this size fits in a slot. Any thread may call this, but other threads may see a suspension
+     * late.
+     */
     boolean suits(final int keyLength, final int valueLength) {
         return !isSuspended && keyLength <= keyBytesMax && valueLength <= putBytesMax - keyLength - StoredValue.PLAIN_HEADER;
     }
@@ -111,7 +117,7 @@ final class WriteBuffer {
         }
     }
 
-    /** Takes a put without a time to live that it {@link #accepts}. The caller publishes a version afterwards. */
+    /** Buffers a put that has no TTL and for which {@link #accepts} is true. The caller must publish a new version afterwards. */
     void append(final int tableId, final BTree tree, final Bytes key, final Bytes value) {
         final long version = versions.published() + 1;
         if (count == 0) {
@@ -137,7 +143,10 @@ final class WriteBuffer {
         COUNT.setRelease(this, count + 1);
     }
 
-    /** Moves the puts to their trees. Only while everything that was changed is published: it publishes up to {@link #CAPACITY} versions. */
+    /**
+     * Inserts the buffered puts into their trees. This publishes up to {@link #CAPACITY} versions, so it must not be called while other changes are
+     * unpublished.
+     */
     void flush() {
         Outlined.call(FLUSH, this, count);
     }
@@ -158,7 +167,10 @@ final class WriteBuffer {
         return 0;
     }
 
-    /** Any thread. @return the key's newest value at a version; null if the buffer has none; or {@link LiveState#CONFLICT}. */
+    /**
+     * Returns a key's newest buffered value as of a version, null if the key is not buffered, or {@link LiveState#CONFLICT} if a concurrent write
+     * invalidated the read. May be called from any thread.
+     */
     byte[] value(final long version, final int tableId, final byte[] key) {
         final Slot slot = find(version, tableId, key);
         if (slot == null) {
@@ -168,7 +180,7 @@ final class WriteBuffer {
         return isIntact(version) ? value : LiveState.CONFLICT;
     }
 
-    /** Any thread. @return false if the tree decides. */
+    /** Returns false if the key is not buffered as of a version, so that the tree alone determines its value. May be called from any thread. */
     boolean mayHold(final long version, final int tableId, final byte[] key) {
         return find(version, tableId, key) != null;
     }
@@ -188,7 +200,10 @@ final class WriteBuffer {
         return null;
     }
 
-    /** Any thread. @return the newest values at a version of the keys that are wanted; null on a conflict. */
+    /**
+     * Returns the newest buffered values of the selected keys as of a version, or null if a concurrent write invalidated the read. May be called from
+     * any thread.
+     */
     NavigableMap<byte[], byte[]> rows(final long version, final int tableId, final Predicate<byte[]> isWanted) {
         final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
         final int seen = (int)COUNT.getAcquire(this);
@@ -219,7 +234,10 @@ final class WriteBuffer {
         return copy(slot.offset + slot.keyLength + StoredValue.PLAIN_HEADER, slot.valueLength);
     }
 
-    /** The fields of a slot that is being reused may not belong together. */
+    /**
+     * Copies bytes out of a slot. The bounds are checked because a reader may see an inconsistent offset and length while the Applier reuses the
+     * slot.
+     */
     private byte[] copy(final int offset, final int length) {
         return offset > bytes.length - length ? LiveState.CONFLICT : Arrays.copyOfRange(bytes, offset, offset + length);
     }

@@ -1,7 +1,7 @@
 /**
- * Deterministic state: the state-machine SPI, the ordered key-value machine and the session table.
- * <p>
- * Nothing in this package starts a thread, reads a clock, draws a random number or touches a file. Time arrives as the timestamp of the entry that
- * is applied, so that the same log gives the same state on every replica.
+ * The state machine SPI, the built-in ordered key-value machine and the session table.
+ *
+ * <p>All code in this package is deterministic: it starts no threads, reads no clock, draws no random numbers and accesses no files. Time comes from
+ * the timestamp of the entry being applied, so the same log produces the same state on every replica.
  */
 package io.cairn.fsm;
