@@ -3,10 +3,10 @@ package io.cairn.wal;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Unparks one thread, once, when the log has reached an index, so that the thread can park for long while the log is idle.
- * <p>
- * The appender pays one read and no fence for it, so it can miss an alarm that is set at the same instant. The waiter therefore follows a new alarm
- * with one short park and another look at the log, and bounds its long parks.
+ * Unparks one thread, once, when the log reaches a given index. This lets the thread park for a long time while the log is idle.
+ *
+ * <p>The appender checks the alarm with one read and no fence, so it can miss an alarm that is set at the same instant. After setting a new alarm,
+ * the waiter must therefore park briefly and check the log again. Its long parks must have a timeout.
  */
 public final class AppendAlarm {
     private static final long OFF = Long.MAX_VALUE;
@@ -18,10 +18,10 @@ public final class AppendAlarm {
     }
 
     /**
-     * Sets the alarm for the calling thread, unless it is set.
+     * Sets the alarm for the calling thread, unless it is already set for this index or an earlier one.
      *
-     * @param atIndex the entry whose publication ends the park.
-     * @return true when it was set already, so that a long park is safe.
+     * @param atIndex the index of the entry whose publication unparks the thread.
+     * @return true if the alarm was already set, in which case a long park is safe.
      */
     public boolean set(final long atIndex) {
         if (index <= atIndex) {
@@ -38,7 +38,7 @@ public final class AppendAlarm {
         }
     }
 
-    /** Wakes the waiter now, if the alarm is set. Any thread. */
+    /** Unparks the waiting thread now, if the alarm is set. Any thread may call this. */
     void ring() {
         if (index != OFF) {
             index = OFF;

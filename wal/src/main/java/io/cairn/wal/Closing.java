@@ -1,14 +1,10 @@
 package io.cairn.wal;
 
-/**
- * Gives back several things, the later ones too when an earlier one cannot be: a lock that stays, or a mapping that leaks, is worse than the failure.
- */
+/** Runs a series of cleanup steps and continues after a step fails, so that one failure does not leak a lock or a mapping. */
 final class Closing implements AutoCloseable {
     private RuntimeException first;
 
-    /**
-     * Runs one step, whatever became of the ones before.
-     */
+    /** Runs one cleanup step. If it throws, the exception is saved for {@link #close()}. */
     void step(final Runnable step) {
         try {
             step.run();
@@ -21,7 +17,7 @@ final class Closing implements AutoCloseable {
         }
     }
 
-    /** Throws what went wrong first, with the rest attached. */
+    /** Throws the first failure, if there was one, with the later ones attached as suppressed exceptions. */
     @Override
     public void close() {
         if (first != null) {

@@ -3,10 +3,10 @@ package io.cairn.wal;
 import java.util.Arrays;
 
 /**
- * The open cursors of a log: who retires a segment asks here whether one still holds it.
- * <p>
- * A cursor publishes its pin, then (volatile: a full fence between) looks whether the segment is retired; the retiring thread marks the segment, then
- * (volatile again) looks for pins. One of the two sees the other, so memory is never unmapped under a reader. Any thread.
+ * Tracks the open cursors of a log, so that a segment is not unmapped or recycled while a cursor has it pinned. Thread-safe.
+ *
+ * <p>A cursor publishes its pin and then checks whether the segment is retired. The retiring thread marks the segment as retired and then checks for
+ * pins. All four accesses are volatile, so at least one thread sees the other's write, and memory is never unmapped under a reader.
  */
 final class CursorRegistry {
     private volatile LogCursor[] cursors = new LogCursor[0];
@@ -40,9 +40,7 @@ final class CursorRegistry {
         return false;
     }
 
-    /**
-     * Does any cursor hold a segment and stand at or above an index?
-     */
+    /** Returns true if any cursor has a segment pinned and is positioned at or above {@code index}. */
     boolean isAnyAtOrAbove(final long index) {
         for (final LogCursor cursor : cursors) {
             if (cursor.pinned() != null && cursor.standsAt() >= index) {
@@ -62,7 +60,7 @@ final class CursorRegistry {
         return index;
     }
 
-    /** Brings into memory what cursors will read next. The allocator's thread. @return amount of work done. */
+    /** Prefetches the log pages that the cursors will read next, and returns the work count. Runs on the allocator thread. */
     int touchAhead() {
         int work = 0;
         for (final LogCursor cursor : cursors) {

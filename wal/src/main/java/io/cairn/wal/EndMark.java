@@ -7,25 +7,27 @@ import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Eight bytes after the last record that say "the log ends here": a record length of zero, and a checksum of segment id and offset. They are part of
- * the same write as the records, and the next record overwrites them. So a commit needs no write to the mark page.
- * <p>
- * Crash argument. The first fsync of a segment, and the first after each opening or truncation, also covers a mark that announces end marks. From
- * then on every fsync that returns leaves an end mark, or later records, after its group. Recovery reads up to the first entry that is not intact:
+ * An end mark is eight bytes after the last record that mark the end of the log: a record length of zero, and a checksum of the segment id and
+ * offset. It is part of the same write as the records, and the next record overwrites it. A commit therefore needs no separate write to the mark
+ * page.
+ *
+ * <p>Crash argument. The first fsync of a segment, and the first after each open or truncation, also covers a mark that announces end marks. From
+ * then on, every fsync that returns leaves an end mark, or later records, after its group. Recovery reads up to the first entry that is not intact,
+ * and finds one of three things in its place:
  * <ol>
- * <li>An end mark is there, and no other one after it. An fsync of a later entry would have replaced it, so nothing later was acknowledged.</li>
- * <li>A pending mark is there. The write that put it there never finished, so nothing from there on was published or acknowledged.</li>
- * <li>Anything else is there, zeros included. Either a write was in progress or acknowledged bytes are damaged: the entry is undecided, or corrupt
- * where other evidence says that it was synced.</li>
+ * <li>An end mark, with no other end mark after it. An fsync of a later entry would have replaced it, so no later entry was acknowledged.</li>
+ * <li>A pending mark. The write that stored it never finished, so nothing from there on was published or acknowledged.</li>
+ * <li>Anything else, including zeros. Either a write was in progress or acknowledged bytes are damaged. The entry is undecided, or corrupt if other
+ * evidence shows that it was fsynced.</li>
  * </ol>
- * Damage that takes the end mark along with the records leads to (3), so it is never taken for a torn write. But an end mark cannot name the lost
- * entries, which a member needs in order to repair them: members write a mark for every fsync.
+ * Damage that destroys the end mark along with the records leads to case (3), so it is never mistaken for a torn write. However, an end mark does not
+ * identify the lost entries, which a cluster member needs in order to repair them. Members therefore write a mark for every fsync.
  */
 final class EndMark {
-    /** One aligned word, so never split between two sectors. */
+    /** An end mark is one aligned word, so it never spans two sectors. */
     static final int LENGTH = Long.BYTES;
 
-    /** Set where a record has its type, which is never negative. */
+    /** The sign bit of a record's type field. Record types are never negative, so setting it distinguishes an end mark from a record. */
     private static final int NO_TYPE = 0x8000;
 
     private EndMark() {
@@ -36,8 +38,8 @@ final class EndMark {
     }
 
     /**
-     * Writes a group of records. A kill can stop a write between two pages, which would look like damage. So a write of several pages first has a
-     * pending mark in place of its first word, and a second write, of that word alone, completes it.
+     * Writes a group of records. A process kill can interrupt a write between two pages, which would look like damage. A write that spans pages
+     * therefore stores a pending mark in place of its first word, and a second write then stores the real first word.
      */
     static void write(final Segment segment, final int offset, final UnsafeBuffer group, final int length) {
         if (offset / SegmentDescriptor.PAGE_LENGTH == (offset + length - 1) / SegmentDescriptor.PAGE_LENGTH) {
@@ -55,17 +57,17 @@ final class EndMark {
         return of(crcState, ~offset);
     }
 
-    /** None is written where no record could follow. */
+    /** Returns false if no record header fits between the offset and the footer, in which case the end mark is omitted. */
     static boolean isNeeded(final int offset, final int limit) {
         return offset + RecordDescriptor.HEADER_LENGTH <= limit;
     }
 
-    /** The offset after the end mark at an offset; that offset itself if there is none. */
+    /** Returns the offset after the end mark at {@code offset}, or {@code offset} itself if there is no end mark there. */
     static int skip(final FileBytes bytes, final int crcState, final int offset, final int limit) {
         return isNeeded(offset, limit) && UnsafeApi.getLong(bytes.at(offset, LENGTH)) == of(crcState, offset) ? offset + LENGTH : offset;
     }
 
-    /** Whether an end mark or a pending mark proves that no entry from an offset on was synced. */
+    /** Returns true if an end mark or a pending mark proves that no entry from {@code offset} on was fsynced, or if no record fits there. */
     static boolean provesEnd(final FileBytes bytes, final Segment segment, final int offset) {
         final int limit = segment.limit();
         if (skip(bytes, segment.crcState(), offset, limit) == offset) {

@@ -1,8 +1,8 @@
 package io.cairn.wal;
 
 /**
- * What is known of which entries were forced, collected wherever it stands while a log is opened: in the metadata with its intents, in the names of
- * segments, in footers, in records and in marks. {@link Verdict} says what follows for an entry that is not whole.
+ * Collects, during recovery, the evidence of which entries were fsynced. The sources are the metadata and its intents, segment names, footers,
+ * records and marks. {@link Verdict} uses the evidence to classify an entry that is not intact.
  */
 final class Evidence {
     private final long cutLimit;
@@ -11,10 +11,11 @@ final class Evidence {
     private long marked = -1;
 
     /**
-     * Begins with what is written beside the segments.
+     * Starts with the evidence that is stored outside the segments.
      *
-     * @param metadata     of the log: its floor, and an intent to cut, which voids all that speaks for later entries.
-     * @param coveredIndex a valid snapshot holds all entries up to it.
+     * @param metadata supplies the stored durable index and any truncation in progress. Such a truncation voids the evidence for the entries that it
+     *     removes.
+     * @param coveredIndex the last index that a valid snapshot covers.
      */
     Evidence(final LogMetadata metadata, final long coveredIndex) {
         cutLimit = metadata.cutIndex() == LogMetadata.NONE ? Long.MAX_VALUE : metadata.cutIndex() - 1;
@@ -22,46 +23,42 @@ final class Evidence {
         covered = coveredIndex;
     }
 
-    /** A segment with a name begins there: everything before was forced before it got the name. */
+    /** Records the base index of a named segment. A segment is named only after all entries before its base have been fsynced. */
     void named(final long baseIndex) {
         floor = Math.max(floor, baseIndex - 1);
     }
 
-    /** A footer or a record that verifies says that entries up to an index were forced. */
+    /** Records that a valid footer or record proves that the entries up to {@code index} were fsynced. */
     void forced(final long index) {
         floor = Math.max(floor, Math.min(index, cutLimit));
     }
 
-    /** A mark of the last segment says that a force had begun to cover entries up to an index; -1 for none. */
+    /** Records that a mark in the last segment shows that an fsync up to {@code index} had started. The index is -1 if there is no mark. */
     void marked(final long index) {
         marked = Math.min(index, cutLimit);
     }
 
-    /** A valid snapshot holds all entries up to this one, or they were released. */
+    /** Returns the index up to which all entries are covered by a valid snapshot or have been compacted. */
     long covered() {
         return covered;
     }
 
-    /** The last entry that an intent to cut leaves. */
+    /** Returns the last index that a truncation in progress keeps, or {@code Long.MAX_VALUE} if there is no such truncation. */
     long cutLimit() {
         return cutLimit;
     }
 
-    /** The highest index known to have been forced. */
+    /** Returns the durable index: the highest index known to have been fsynced. */
     long floor() {
         return floor;
     }
 
-    /** The highest index that a force had begun to cover, by the last segment's marks. */
+    /** Returns the highest index for which an fsync had started, according to the marks of the last segment, or -1 without a mark. */
     long marked() {
         return marked;
     }
 
-    /**
-     * What is made of an entry that is not whole?
-     *
-     * @param last of what is damaged with it.
-     */
+    /** Classifies the damaged entries from {@code index} to {@code last} by the evidence collected so far. */
     Verdict verdict(final long index, final long last) {
         return Verdict.of(index <= floor, index <= marked, last <= covered);
     }

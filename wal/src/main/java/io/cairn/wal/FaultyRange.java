@@ -1,15 +1,18 @@
 package io.cairn.wal;
 
 /**
- * Entries that the log promised and whose records are damaged, behind each other in one segment. They are part of the log: counted, compared, never
- * overwritten by another entry, and not readable until {@link WriteAheadLog#repair} has put their records back. Immutable.
- * <p>
- * What is left of their identity: the chain of the last of them, from the entry behind it, the segment behind it or a mark; and the term, where both
- * neighbours have the same one or a header is left. The records fill the bytes from {@code offset} on without a gap, so the place of the first one
- * is known, and that of each other one once those before it are back.
+ * A range of consecutive entries in one segment that may have been acknowledged and whose records are damaged. The entries remain part of the log:
+ * they are counted and compared, and no other entry overwrites them. They cannot be read until {@link WriteAheadLog#repair} has restored their
+ * records. Immutable.
+ *
+ * <p>Two values may still identify the entries. The chain checksum of the last entry comes from the next record, the next segment's header or a mark.
+ * The term is known if both neighbouring entries have the same term, or if a record header has survived.
+ *
+ * <p>The records are contiguous from {@code offset} on. The position of the first record is therefore known, and that of each later record is known
+ * once the ones before it are repaired.
  */
 public final class FaultyRange {
-    /** A term or a chain that nobody can tell. */
+    /** Stands for a term or chain checksum that cannot be determined. */
     public static final long UNKNOWN = -1;
 
     private final Segment segment;
@@ -52,7 +55,7 @@ public final class FaultyRange {
         this.reason = reason;
     }
 
-    /** What is left of the range when the record of its first entry is back. */
+    /** Returns the range that remains after its first entry has been repaired. */
     FaultyRange behindFirst(final Segment within, final int newOffset, final long termOfFirst, final long chainOfFirst) {
         return new FaultyRange(
             within, first + 1, last, newOffset, within == segment ? endOffset : within.limit(), within == segment && isEndExact, termOfFirst,
@@ -69,7 +72,7 @@ public final class FaultyRange {
             segment, first, last, offset, endOffset, isEndExact, prevTerm, prevChain, term, lastChain, isUndecided, reason);
     }
 
-    /** The neighbour in front turned out to end so. */
+    /** Returns a copy of this range with the given term and chain checksum for the entry that precedes it. */
     FaultyRange continuing(final long termBefore, final long chainBefore) {
         return new FaultyRange(
             segment, first, last, offset, endOffset, isEndExact, termBefore, chainBefore, term, lastChain, undecided, reason);
@@ -103,55 +106,38 @@ public final class FaultyRange {
         return prevChain;
     }
 
-    /**
-     * The first entry whose record is damaged.
-     *
-     * @return its index.
-     */
+    /** Returns the index of the first damaged entry. */
     public long first() {
         return first;
     }
 
-    /**
-     * The last entry whose record is damaged.
-     *
-     * @return its index.
-     */
+    /** Returns the index of the last damaged entry. */
     public long last() {
         return last;
     }
 
-    /**
-     * The term of all of them.
-     *
-     * @return the term, {@link #UNKNOWN} when it cannot be told.
-     */
+    /** Returns the term that all entries of the range share, or {@link #UNKNOWN} if it cannot be determined. */
     public long term() {
         return term;
     }
 
     /**
-     * The chain of the last of them: a log that has the same one there has the same entries.
+     * Returns the chain checksum of the last damaged entry. A log with the same checksum at that index has the same entries.
      *
-     * @return the chain as an unsigned number of 32 bits, {@link #UNKNOWN} when it cannot be told from here alone.
+     * @return the checksum as an unsigned 32-bit value, or {@link #UNKNOWN} if this log alone cannot determine it.
      */
     public long lastChain() {
         return lastChain;
     }
 
-    /**
-     * Where the first of them stands.
-     *
-     * @return file and offset.
-     */
+    /** Returns the file and offset of the first damaged record, for use in messages. */
     public String location() {
         return segment.path() + ": offset " + offset;
     }
 
     /**
-     * Can nobody tell from this log whether they were ever forced? They are corrupt otherwise: they were.
-     *
-     * @return true when a force had begun to cover them and may not have ended.
+     * Returns true if an fsync of the entries had started but may not have finished, so this log cannot tell whether they were durable. Otherwise the
+     * entries were durable, and are corrupt.
      */
     public boolean isUndecided() {
         return undecided;

@@ -5,7 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The faulty ranges of a log, in order. Written while the log opens and by the Syncer; any thread reads: the array is replaced, never changed.
+ * The faulty ranges of a log, sorted by index. Recovery and then the Syncer modify them. Any thread may read them, because the array is copied on
+ * write.
  */
 final class FaultyRanges {
     static final long NONE = Long.MAX_VALUE;
@@ -16,7 +17,7 @@ final class FaultyRanges {
     private volatile long first = NONE;
     private volatile long[] repairedConfigurations = {};
 
-    /** Cheap enough to ask before each entry that is read. */
+    /** Returns false if the index is below all faulty ranges. This check is cheap enough to run for every entry that is read. */
     boolean mayHold(final long index) {
         return index >= first;
     }
@@ -33,7 +34,7 @@ final class FaultyRanges {
         return null;
     }
 
-    /** The range that holds an index, or the first one behind it. */
+    /** Returns the range that contains {@code index}, or else the first range after it, or null if there is none. */
     FaultyRange from(final long index) {
         for (final FaultyRange range : ranges) {
             if (range.last() >= index) {
@@ -73,7 +74,7 @@ final class FaultyRanges {
         publish(all);
     }
 
-    /** @param now null when nothing is left of the range. */
+    /** Replaces one range with another, or removes the range if {@code now} is null. */
     void replace(final FaultyRange before, final FaultyRange now) {
         publish(Arrays.stream(ranges)
             .map(range -> range == before ? now : range)
@@ -96,7 +97,7 @@ final class FaultyRanges {
         first = all.length == 0 ? NONE : all[0].first();
     }
 
-    /** A configuration entry came back that the segment's index does not know of. */
+    /** Records a repaired configuration entry, which is missing from its segment's index. */
     void configurationRepaired(final long index) {
         final long[] grown = Arrays.copyOf(repairedConfigurations, repairedConfigurations.length + 1);
         grown[grown.length - 1] = index;

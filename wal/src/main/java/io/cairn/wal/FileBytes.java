@@ -15,17 +15,18 @@ import java.util.BitSet;
 import java.util.function.BooleanSupplier;
 
 /**
- * The bytes of a file as the disk gives them, read piece by piece into memory of its own: through a mapping, one sector that the disk cannot read
- * ends the process.
- * <p>
- * Where a piece cannot be read its pages are tried one by one. Those that fail are remembered and hold 0xFF in every byte, which is no header, no
- * record, mark or footer; whoever finds something wrong asks {@link #problem} first. Only a lasting error counts ({@link ReadRetry}), and only while
- * other data can be read. Any other error is thrown, so that nothing is truncated or marked faulty because of it.
- * <p>
- * One thread; the file may be in use by others meanwhile.
+ * Reads a file in chunks into a private buffer, tolerating unreadable sectors. Reading such a sector through a mapping would crash the process.
+ *
+ * <p>If a chunk cannot be read, its pages are tried one by one. Pages that fail are recorded and filled with 0xFF, which is never a valid header,
+ * record, mark or footer. A caller that finds invalid data should check {@link #problem} first.
+ *
+ * <p>A page counts as unreadable only if the error persists ({@link ReadRetry}) while other data can be read. Any other error is thrown, so that a
+ * transient error never causes entries to be truncated or marked faulty.
+ *
+ * <p>Not thread-safe, but other threads may use the file at the same time.
  */
 final class FileBytes {
-    /** A piece for whoever reads a whole segment. */
+    /** The chunk length for callers that read an entire segment. */
     static final int PIECE_LENGTH = 1 << 20;
     private static final int PAGE_LENGTH = SegmentDescriptor.PAGE_LENGTH;
     private static final int PROBES = 4;
@@ -52,7 +53,10 @@ final class FileBytes {
         this.isOtherFileReadable = isOtherFileReadable;
     }
 
-    /** For recovery: another file of the log also shows that the device works, so that a file may be unreadable as a whole. */
+    /**
+     * Creates a reader for recovery. It accepts a successful read of another log file as proof that the device works, so that even a file with no
+     * readable page counts as damaged.
+     */
     static FileBytes ofLog(final int pieceLength, final StorageIo io, final Path dir) {
         return new FileBytes(pieceLength, true,
             () -> isFileReadable(io, dir.resolve(LogIdentity.FILE_NAME)) || isFileReadable(io, dir.resolve(StableFile.FILE_NAME)));
@@ -66,15 +70,18 @@ final class FileBytes {
         }
     }
 
-    /** For a thread that must not pause, and that changes nothing because of what it reads. A page that fails twice counts as unreadable. */
+    /**
+     * Creates a reader without timed retries: a page that fails twice counts as unreadable. This suits a thread that must not pause and that modifies
+     * nothing based on the result.
+     */
     static FileBytes withoutRetries(final int pieceLength) {
         return new FileBytes(pieceLength, false, () -> false);
     }
 
     /**
-     * Turns to a file, or to what it holds by now.
+     * Starts reading a file, and discards everything buffered so far.
      *
-     * @param lengthBytes how much of it; what it does not have reads as zero.
+     * @param lengthBytes how much of the file may be read. Bytes beyond the end of the file read as zero.
      */
     FileBytes open(final StorageFile opened, final int lengthBytes) {
         file = opened;
@@ -87,11 +94,7 @@ final class FileBytes {
         return this;
     }
 
-    /**
-     * Reads a range, unless it is at hand.
-     *
-     * @return its address, good until the next call.
-     */
+    /** Returns the address of a range of the file, reading it first unless it is buffered. The address is valid until the next call. */
     long at(final int offset, final int count) {
         if (offset < from || offset + count > until) {
             read(offset, count);
@@ -99,11 +102,7 @@ final class FileBytes {
         return buffer.addressOffset() + (offset - from);
     }
 
-    /**
-     * Reads a range and keeps nothing of it but the last piece.
-     *
-     * @return false when some of it cannot be read.
-     */
+    /** Reads a range and returns false if any part of it is unreadable. Only the last chunk stays buffered. */
     boolean isReadable(final int offset, final int count) {
         for (int at = offset; at < offset + count; at = until) {
             at(at, 1);
@@ -111,17 +110,13 @@ final class FileBytes {
         return unreadable.isEmpty() || firstUnreadable(offset, count) < 0;
     }
 
-    /** Where the pages end that could be read, from an offset of the last piece on. */
+    /** Returns the end of the readable pages that start at {@code offset}, which must lie within the buffered chunk. */
     int readableUntil(final int offset) {
         final int page = unreadable.isEmpty() ? -1 : unreadable.nextSetBit(offset / PAGE_LENGTH);
         return page < 0 ? until : Math.min(until, page * PAGE_LENGTH);
     }
 
-    /**
-     * What keeps a range that was read from being what was written?
-     *
-     * @return null when all of it could be read.
-     */
+    /** Describes the first unreadable pages in a range that has been read, or returns null if the entire range was readable. */
     String problem(final int offset, final int count) {
         final int first = unreadable.isEmpty() ? -1 : firstUnreadable(offset, count);
         return first < 0 ? null : (unreadable.nextClearBit(first) - first) * PAGE_LENGTH + " bytes at offset " + first * PAGE_LENGTH +
@@ -133,7 +128,7 @@ final class FileBytes {
         return page * PAGE_LENGTH < offset + count ? page : -1;
     }
 
-    /** The first byte of [start, end) that is not zero, {@code end} when all are. */
+    /** Returns the offset of the first non-zero byte in [start, end), or {@code end} if all bytes are zero. */
     int firstNonZero(final int start, final int end) {
         int at = start;
         while (at < end) {
@@ -148,12 +143,12 @@ final class FileBytes {
         return end;
     }
 
-    /** The pages that could not be read, of those that were asked for; never changed once the next file is opened. */
+    /** Returns the pages found unreadable so far. The returned set no longer changes after the next {@link #open}. */
     BitSet unreadable() {
         return unreadable;
     }
 
-    /** Returns the physical memory of the current piece. The next read takes it again. */
+    /** Frees the physical memory of the buffer. The next read faults it in again. */
     void release() {
         from = 0;
         until = 0;
@@ -180,7 +175,7 @@ final class FileBytes {
         until = start + wanted;
     }
 
-    /** A page that fails is tried a second time. The first page of each run of bad ones gets all retries. */
+    /** Reads a chunk page by page. A page that fails is tried once more, and the first page of each run of bad pages gets the full retries. */
     private void readPages(final int wanted) {
         final BitSet failed = (BitSet)unreadable.clone();
         for (int at = 0; at < wanted; at += PAGE_LENGTH) {
@@ -208,7 +203,7 @@ final class FileBytes {
         return (from + at) / PAGE_LENGTH;
     }
 
-    /** Bad sectors come in runs, so the probes are spread over the whole file. */
+    /** Returns true if some other page or file can be read. Bad sectors occur in runs, so the probes are spread over the entire file. */
     private boolean isDeviceUsable(final BitSet failed) {
         final long pages = (file.size() + PAGE_LENGTH - 1) / PAGE_LENGTH;
         for (int probe = 0; probe < PROBES; probe++) {
@@ -220,7 +215,7 @@ final class FileBytes {
         return isOtherFileReadable.getAsBoolean();
     }
 
-    /** @return false if the page was read after all. */
+    /** Retries a failed read. Returns true if the media error persists, and false if a retry has read the page. */
     private boolean isLasting(final int at, final int count, final StorageException failure, final BitSet failed) {
         try {
             ReadRetry.repeat(file, failure, () -> readPiece(at, count), () -> isDeviceUsable(failed));

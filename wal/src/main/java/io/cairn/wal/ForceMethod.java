@@ -1,15 +1,18 @@
 package io.cairn.wal;
 
 /**
- * How the log is made durable. All three keep the same promise; they differ in cost ({@code docs/decisions} has the figures).
+ * Selects the system calls that write and fsync the log. All three methods give the same durability guarantee and differ only in cost; see
+ * {@code docs/decisions/wal.md}.
  */
 public enum ForceMethod {
-    /** Records are stored through the mapping; {@code msync} of the range from the mark page to the end of the group. */
+    /** Stores records through the mapping, and calls {@code msync} on the range from the mark page to the last record. */
     MSYNC_RANGE,
 
-    /** Records are stored through the mapping; {@code fdatasync} of the segment. */
+    /** Stores records through the mapping, and calls {@code fdatasync} on the segment. */
     FDATASYNC,
 
-    /** Records are staged, written with {@code pwrite} when they are published; {@code fdatasync} of the segment. The mapping serves reads. */
+    /**
+     * Buffers records, writes them with {@code pwrite} when they are published, and calls {@code fdatasync} on the segment. Reads use the mapping.
+     */
     PWRITE_FDATASYNC
 }

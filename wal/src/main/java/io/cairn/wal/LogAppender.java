@@ -11,14 +11,15 @@ import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The Sequencer's side of the log: encodes records behind each other into the mapped segment and rolls to the next prepared one. Nothing here blocks,
- * allocates or reads a clock.
- * <p>
- * Order of stores in one record: payload, header without the length, length (release). Readers do not depend on it, they stop at the published
- * position; a dump of a running log does. After a crash only the CRCs count: write-back may keep any subset of the sectors, in any order.
- * <p>
- * <b>Reserve.</b> Commands leave the last part of a segment alone until the next one is prepared. On a full disk it is left for the entries without
- * which nobody can lead: a log that is full can still be opened, read, and covered by a snapshot that makes room.
+ * The Sequencer's side of the log. It encodes records one after another into the current segment and rolls to the next prepared segment. With
+ * background preparation it does not wait for a segment, allocate in steady state or read a clock.
+ *
+ * <p>A record is stored in this order: the payload, the header without the length, and then the length with release semantics. A dump of a running
+ * log relies on this order. Cursors do not, because they stop at the published position. Recovery relies only on the checksums, because write-back
+ * may persist any subset of the sectors in any order.
+ *
+ * <p><b>Reserve.</b> Commands may not use the last part of a segment until the next segment is prepared. On a full disk, that space remains for the
+ * no-op and configuration entries that a leader needs. A full log can therefore still be opened, read, and compacted by a snapshot.
  */
 final class LogAppender {
     private static final int STAGE_LENGTH_MIN = 1 << 20;
@@ -33,7 +34,10 @@ final class LogAppender {
     private final boolean usesEndMarks;
     private final AppendAlarm syncerAlarm = new AppendAlarm();
 
-    /** Where a header is put together, off the heap: its chain is computed before the length may be visible in the log. */
+    /**
+     * Off-heap scratch space for a record header. The chain checksum covers the length, and must be computed before the length becomes visible in the
+     * log.
+     */
     private final UnsafeBuffer header = new UnsafeBuffer(BufferUtil.allocateDirectAligned(64, 64));
     private final long headerAddress = header.addressOffset();
     private final UnsafeBuffer stage;
@@ -53,7 +57,7 @@ final class LogAppender {
     private int chain;
     private long knownDurable;
     private volatile Segment touchSegment;
-    /** Set before an early roll, cleared by the Syncer. */
+    /** Set by the Sequencer before an early roll, and cleared by the Syncer once it has sealed the segment. */
     private volatile boolean isSealDue;
     private volatile boolean hasRolledEarly;
 
@@ -70,9 +74,7 @@ final class LogAppender {
             null;
     }
 
-    /**
-     * Stands behind the last record. Called while the log opens, truncates or resets, and the Sequencer rests.
-     */
+    /** Positions the appender after the last record. Called during open, truncation and reset, while the Sequencer is not appending. */
     void standAt(
         final Segment segment, final int newOffset, final long newNextIndex, final long newLastTerm, final int newChain, final long newGeneration) {
         tail(segment, newOffset);
@@ -125,7 +127,7 @@ final class LogAppender {
         }
         final int at = offset;
         if (usesEndMarks && at == stagedFrom) {
-            // This record replaces the end mark of the previous group, so it takes over the evidence that the group was synced.
+            // This record overwrites the previous group's end mark, so its floorLag must carry the evidence that the group was fsynced.
             knownDurable = LogPositions.index(positions.durable());
         }
         if (logIndex.isNoted(type, term, at)) {
@@ -167,9 +169,7 @@ final class LogAppender {
         chain = newChain;
     }
 
-    /**
-     * Where a record goes that is staged: a full stage is written out first, so that it always fits.
-     */
+    /** Returns the address for a record in the staging buffer. If the record does not fit, the buffer is first written to the file. */
     private long stageAddress(final int at, final int alignedLength) {
         if (at - stagedFrom + alignedLength + EndMark.LENGTH > stage.capacity()) {
             writeStage();
@@ -192,7 +192,7 @@ final class LogAppender {
                     tail.file().write(stagedFrom, stage, 0, length);
                 }
             } catch (final StorageException failure) {
-                // Readers see the file and not the stage: nothing of this group may be published, now or by another try.
+                // Readers see the file, not the staging buffer. Fail the log so that this group is never published, even by a retry.
                 health.fail();
                 throw new WalException(
                     failure.kind() == StorageException.Kind.NO_SPACE ? WalException.Kind.NO_SPACE : WalException.Kind.IO,
@@ -217,7 +217,10 @@ final class LogAppender {
         knownDurable = LogPositions.index(positions.durable());
     }
 
-    /** A segment ends before it is full if its index is, or if each commit to it would take a second write and a better segment is ready. */
+    /**
+     * Returns true if the segment must end before it is full. That happens if its footer has no room for another term or configuration, or if its
+     * format version lacks end marks, which costs a second write per commit, and a new segment is ready.
+     */
     private boolean endsEarly(final int type, final long term) {
         return logIndex.isNoted(type, term, offset) && !logIndex.hasRoom(type, term) ||
             lacksEndMarks && offset > SegmentDescriptor.RECORDS_OFFSET && allocator.readyCount() > 0;
@@ -251,7 +254,9 @@ final class LogAppender {
         return 0;
     }
 
-    /** Goes on in the next segment although no entry needs it, if the allocator asks for that. */
+    /**
+     * Rolls to the next segment before the current one is full, if the allocator wants to reclaim an oversized segment. Returns true if it rolled.
+     */
     boolean rollEarly() {
         if (allocator.oversizedTail() != tail || isSealDue || health.isFailed() || offset == SegmentDescriptor.RECORDS_OFFSET ||
             nextIndex - 1 != publishedIndex()) {
@@ -267,17 +272,17 @@ final class LogAppender {
         return hasRolled;
     }
 
-    /** From before an early roll until {@link #onSealed}. Any thread. */
+    /** True from just before an early roll until {@link #onSealed}. Any thread may call this. */
     boolean isSealDue() {
         return isSealDue;
     }
 
-    /** From after an early roll until {@link #onSealed}. Any thread. */
+    /** True from just after an early roll until {@link #onSealed}. Any thread may call this. */
     boolean hasRolledEarly() {
         return hasRolledEarly;
     }
 
-    /** Syncer. */
+    /** Called by the Syncer after it has sealed the segment that an early roll ended. */
     void onSealed() {
         hasRolledEarly = false;
         isSealDue = false;
@@ -306,7 +311,7 @@ final class LogAppender {
                     "; terms never go back");
     }
 
-    /** The segment whose pages are wanted ahead. Any thread. */
+    /** Returns the segment being appended to, whose upcoming pages should be pre-touched. Any thread may call this. */
     Segment touchSegment() {
         return touchSegment;
     }
@@ -315,12 +320,12 @@ final class LogAppender {
         return syncerAlarm;
     }
 
-    /** Any thread. */
+    /** Returns the index of the last published entry. Any thread may call this. */
     long publishedIndex() {
         return LogPositions.index(positions.appended());
     }
 
-    /** The bytes published since the log was opened. Any thread. */
+    /** Returns the number of bytes published since the log was opened. Any thread may call this. */
     long publishedBytes() {
         final Segment segment = touchSegment;
         return segment.bytesBefore() + segment.publishedEnd();

@@ -12,11 +12,13 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Reads the log from any index up to {@code appended}, zero-copy over the mapping, while another thread appends. The current entry stays readable
- * until the cursor moves, is released or closed: its segment is pinned, so it is neither unmapped nor recycled.
- * <p>
- * One thread at a time per cursor. Headers of segments that were read from disk are verified as they are read; payloads where
- * {@link #verifyPayload()} is called. A suffix must not be truncated under a cursor that stands in it; {@link WriteAheadLog#truncateSuffix} refuses.
+ * Reads log entries, from any index up to the last published one, while another thread appends. Entries are read from the mapping without copying.
+ * The current entry stays readable until the cursor is moved, released or closed, because the cursor pins its segment against unmapping and
+ * recycling.
+ *
+ * <p>Only one thread at a time may use a cursor. In segments that were loaded from disk, record headers are verified as they are read. Payloads are
+ * verified only on request, by {@link #verifyPayload()}. {@link WriteAheadLog#truncateSuffix} refuses to truncate entries on which a cursor is
+ * positioned.
  */
 public final class LogCursor implements AutoCloseable {
     private static final int PIECE_LENGTH = 128 << 10;
@@ -48,7 +50,7 @@ public final class LogCursor implements AutoCloseable {
     private boolean isFromDisk;
     private int readableUntil;
     private String unread;
-    /** An error that may pass, and so shows no damage. */
+    /** The last read error that may be transient, and therefore does not prove that the segment is damaged. */
     private StorageException readFailure;
     private int prevChain;
     private boolean isChainKnown;
@@ -69,7 +71,8 @@ public final class LogCursor implements AutoCloseable {
         this.log = log;
         this.registry = registry;
         this.positions = positions;
-        // A member's cursor runs on the Sequencer too. It only raises a suspicion, which the Syncer examines with retries.
+        // On a cluster member the Sequencer uses cursors too, and must not pause for retries. It only reports a suspect entry, which the Syncer then
+        // examines with retries.
         bytes = log.isMember() ? FileBytes.withoutRetries(PIECE_LENGTH) : new FileBytes(PIECE_LENGTH);
         faulty = log.faulty();
         repairs = log.repairs();
@@ -86,18 +89,18 @@ public final class LogCursor implements AutoCloseable {
         return (long)STANDS_AT.getAcquire(this);
     }
 
-    /** Brings into memory what will be read next, where {@link #isAtHand} asked for it. The allocator's thread. */
+    /** Prefetches the pages that {@link #isAtHand} has requested. Runs on the allocator thread. */
     int touchAhead() {
         return readAhead.touch(pinned);
     }
 
     /**
-     * Can the next bytes be read without waiting for the disk? Where they lie far behind the end of the log, this tells the allocator's thread to
-     * bring them into memory, and is true when it has: for who must not wait, such as the thread that appends. Where the cursor holds no segment yet,
-     * after {@link #seek} or {@link #release}, nobody can tell, and the answer is yes.
+     * Checks whether the next entries can be read without waiting for the disk. This is meant for threads that must not block, such as the appending
+     * thread. If the entries are far from the end of the log, the call asks the allocator thread to prefetch them. It always returns true if the
+     * cursor has no segment pinned, as after {@link #seek} or {@link #release}.
      *
-     * @param bytes that will be read at most.
-     * @return false while they are still being brought in; ask again.
+     * @param bytes the maximum number of bytes that the caller will read.
+     * @return false while the prefetch is in progress; call again later.
      */
     public boolean isAtHand(final int bytes) {
         Segment within = segment;
@@ -113,10 +116,10 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /**
-     * Positions the cursor so that the next {@link #next()} gives the entry at {@code index}.
+     * Positions the cursor so that the next call of {@link #next()} moves to the entry at {@code index}.
      *
-     * @param index wanted; may be one past the last appended entry.
-     * @return false when it was released ({@link #isCompacted()}) or lies further ahead.
+     * @param index the index to read next, at most one past the last appended entry.
+     * @return false if that entry has been compacted ({@link #isCompacted()}) or the index is too high.
      */
     public boolean seek(final long index) {
         checkOpen();
@@ -133,9 +136,9 @@ public final class LogCursor implements AutoCloseable {
     /**
      * Moves to the next entry.
      *
-     * @return false when there is none yet, when it is gone ({@link #isCompacted()}), or when it is damaged in the log of a member
-     *     ({@link #isFaulty()}): it can be read once it is repaired.
-     * @throws WalException of kind {@link WalException.Kind#CORRUPT} when the bytes on disk are not what was written, and this log has no peers.
+     * @return false if the entry has not been published yet, has been compacted ({@link #isCompacted()}), or is damaged in a cluster member's log
+     *     ({@link #isFaulty()}). A damaged entry can be read once it is repaired.
+     * @throws WalException of kind {@link WalException.Kind#CORRUPT} if the record is damaged and this log has no peers to repair it from.
      */
     public boolean next() {
         final long index = nextIndex;
@@ -160,7 +163,7 @@ public final class LogCursor implements AutoCloseable {
         return true;
     }
 
-    /** Does the record of that entry stand where the one before it ends? */
+    /** Returns true if a readable record with the given index starts at {@code nextOffset}. */
     private boolean isRecord(final long index) {
         final long at = address + nextOffset;
         return isReadable(nextOffset, RecordDescriptor.HEADER_LENGTH) &&
@@ -170,12 +173,12 @@ public final class LogCursor implements AutoCloseable {
             (!cold || isHeaderGood(at));
     }
 
-    /** May the mapping be touched there? Behind the place where this segment was entered. */
+    /** Returns true if a range of the mapping is safe to access. The range must not start before the point where the cursor entered the segment. */
     private boolean isReadable(final int from, final int length) {
         return from + length <= readableUntil || isReadNow(from, length);
     }
 
-    /** What may have to come from the disk is read piece by piece first: a sector that fails ends the process when it is touched. */
+    /** Reads a range with {@code pread} before it is accessed through the mapping, where an unreadable sector would crash the process. */
     private boolean isReadNow(final int from, final int length) {
         try {
             if (bytes.isReadable(from, length)) {
@@ -197,13 +200,13 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /**
-     * Moves over as many entries as lie behind each other in one segment and fit: at least one, however long it is. They begin at
-     * {@link #runOffset()} in {@link #buffer()}, {@link #runLength()} bytes, padding included, {@link #runCount()} entries; the last of them is the
-     * current entry.
+     * Moves over a run of consecutive entries within one segment. A run has at least one entry, even if that entry exceeds {@code bytesMax}.
+     * {@link #runOffset()}, {@link #runLength()} and {@link #runCount()} locate the run in {@link #buffer()}. Its last entry becomes the current
+     * entry.
      *
-     * @param toIndex  last entry wanted.
-     * @param bytesMax bytes wanted at most.
-     * @return false when there is none yet, or when it is gone ({@link #isCompacted()}).
+     * @param toIndex the last index to include.
+     * @param bytesMax the maximum length of the run in bytes, including padding.
+     * @return false if the cursor is already past {@code toIndex}, or in the cases where {@link #next()} returns false.
      */
     public boolean nextRun(final long toIndex, final int bytesMax) {
         if (nextIndex > toIndex || !next()) {
@@ -213,7 +216,7 @@ public final class LogCursor implements AutoCloseable {
         runCount = 1;
         final Segment within = segment;
         final long last = Math.min(toIndex, Math.min(appendedIndex, within.lastIndex()));
-        // What cannot be read ends the run and is found by the next call: here the segment of the run must stay pinned, and be the same.
+        // An unreadable record just ends the run, and the next call reports it. The run's segment must stay pinned until then.
         while (nextIndex <= last && isInRun(nextIndex, bytesMax)) {
             move(nextIndex);
             runCount++;
@@ -231,10 +234,10 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /**
-     * Looks at an entry that {@link #next()} has yet to give, without moving: the next one, or the one behind that of the last call. Only entries in
-     * the current entry's segment are seen, and nothing of them is verified but that they lie within it: for hints, never for decisions.
+     * Looks ahead without moving the cursor. The first call finds the next entry, and each further call finds the entry after that. Only entries in
+     * the current segment are visible, and their checksums are not verified. Use the result as a hint, never for a decision.
      *
-     * @return where its header begins in {@link #buffer()}, or -1 when there is none.
+     * @return the offset of the entry's header in {@link #buffer()}, or -1 if there is no such entry.
      */
     public int peek() {
         final boolean isFirst = peekedIndex < nextIndex;
@@ -260,55 +263,34 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /**
-     * What lay below this index when the log was reset last may have been of another history, even where this cursor still stands in it.
-     *
-     * @return the first index after the last reset since the log was opened, 0 for none.
+     * Returns the first index after the latest reset of the log, or 0 if there has been no reset since it was opened. Entries below that index may
+     * belong to a different history, even if this cursor can still read them.
      */
     public long discardedBelow() {
         return positions.discardedBelow();
     }
 
-    /**
-     * The entry that {@link #next()} looks for.
-     *
-     * @return its index.
-     */
+    /** Returns the index of the entry that {@link #next()} will move to. */
     public long nextIndex() {
         return nextIndex;
     }
 
-    /**
-     * Where the run begins.
-     *
-     * @return offset of its first entry's header in {@link #buffer()}.
-     */
+    /** Returns the offset in {@link #buffer()} of the first record header of the run that {@link #nextRun} found. */
     public int runOffset() {
         return runOffset;
     }
 
-    /**
-     * How long the run is.
-     *
-     * @return in bytes, padding included.
-     */
+    /** Returns the length in bytes, including padding, of the run that {@link #nextRun} found. */
     public int runLength() {
         return runLength;
     }
 
-    /**
-     * How many entries the run has.
-     *
-     * @return at least 1.
-     */
+    /** Returns the number of entries, at least 1, in the run that {@link #nextRun} found. */
     public int runCount() {
         return runCount;
     }
 
-    /**
-     * The segment of the current entry.
-     *
-     * @return its id.
-     */
+    /** Returns the id of the segment that holds the current entry. */
     public long segmentId() {
         return segment.id();
     }
@@ -330,7 +312,8 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /**
-     * Pins the segment that holds an index and stands before it: publish the pin, full fence, check that the segment was not retired meanwhile.
+     * Pins the segment that holds an index and positions the cursor before that entry. It publishes the pin with a full fence, and then checks that
+     * the segment has not been retired in the meantime.
      */
     private boolean enter(final long index) {
         Segment found = segment != null && index == segment.lastIndex() + 1 ? segment.next() : null;
@@ -368,7 +351,7 @@ public final class LogCursor implements AutoCloseable {
             found.warm();
         }
         if (isNext && index == found.baseIndex()) {
-            // Chains are followed in cold segments only: over one that is not, the thread is lost.
+            // The chain checksum is tracked only in segments loaded from disk, so it becomes unknown in any other segment.
             isChainKnown &= cold;
             nextOffset = SegmentDescriptor.RECORDS_OFFSET;
             return true;
@@ -399,7 +382,8 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /**
-     * The bytes are not the entry that was looked for: either the suffix was truncated since the last look at {@code appended}, or they are damaged.
+     * Handles a record that is not the expected entry. Either the log was truncated since this cursor last read the appended position, or the record
+     * is damaged. Returns true if the log was truncated and the read should be retried.
      */
     private boolean isTruncatedMeanwhile(final int at) {
         final long before = appendedPosition;
@@ -429,36 +413,24 @@ public final class LogCursor implements AutoCloseable {
                 "; restore the file from a copy, or the node from a snapshot taken after that index");
     }
 
-    /**
-     * Is the wanted entry behind the released prefix?
-     *
-     * @return true if it is gone.
-     */
+    /** Returns true if the requested entry has been removed by compaction. */
     public boolean isCompacted() {
         return compacted;
     }
 
-    /**
-     * Is the wanted entry damaged, or is that being looked into? Then {@link #next()} gives it once it is repaired.
-     *
-     * @return true if it is.
-     */
+    /** Returns true if the next entry is damaged or is being checked for damage. {@link #next()} can read it once it is repaired. */
     public boolean isFaulty() {
         return faulty.find(nextIndex) != null || repairs.isSuspect(nextIndex);
     }
 
-    /**
-     * Does this log have peers to repair from?
-     *
-     * @return true for a member's.
-     */
+    /** Returns true if the log belongs to a cluster member, which can repair damaged entries from its peers. */
     public boolean isOfMember() {
         return log.isMember();
     }
 
     /**
-     * The current entry's payload is not what entered the system, in the log of a member: the Syncer looks into it, and this cursor stands before the
-     * entry again.
+     * Reports that the current entry of a cluster member's log failed verification. The Syncer will examine the entry, and this cursor moves back to
+     * just before it.
      */
     public void suspect() {
         final long index = index();
@@ -467,101 +439,57 @@ public final class LogCursor implements AutoCloseable {
         unpin();
     }
 
-    /**
-     * The current entry's type.
-     *
-     * @return see {@link RecordDescriptor}.
-     */
+    /** Returns the current entry's type, one of the constants in {@link RecordDescriptor}. */
     public int type() {
         return UnsafeApi.getShort(address + offset + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
-    /**
-     * The current entry's flags.
-     *
-     * @return 16 bits.
-     */
+    /** Returns the current entry's 16 flag bits. */
     public int flags() {
         return UnsafeApi.getShort(address + offset + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
     }
 
-    /**
-     * The current entry's index.
-     *
-     * @return the index.
-     */
+    /** Returns the current entry's index. */
     public long index() {
         return UnsafeApi.getLong(address + offset + RecordDescriptor.INDEX_OFFSET);
     }
 
-    /**
-     * The current entry's term.
-     *
-     * @return the term.
-     */
+    /** Returns the current entry's term. */
     public long term() {
         return UnsafeApi.getLong(address + offset + RecordDescriptor.TERM_OFFSET);
     }
 
-    /**
-     * The current entry's log time.
-     *
-     * @return in milliseconds.
-     */
+    /** Returns the current entry's timestamp (log time) in milliseconds. */
     public long timestampMs() {
         return UnsafeApi.getLong(address + offset + RecordDescriptor.TIMESTAMP_OFFSET);
     }
 
-    /**
-     * The CRC32C of the current entry's payload as it entered the system.
-     *
-     * @return the CRC.
-     */
+    /** Returns the CRC32C of the current entry's payload, as computed when the command entered the system. */
     public int payloadCrc() {
         return UnsafeApi.getInt(address + offset + RecordDescriptor.PAYLOAD_CRC_OFFSET);
     }
 
-    /**
-     * The chained CRC of the log up to and with the current entry.
-     *
-     * @return the chain, equal on every replica.
-     */
+    /** Returns the chain checksum over the log up to and including the current entry. It is equal on every replica. */
     public int chain() {
         return RecordDescriptor.chainAt(address + offset, segment.crcState());
     }
 
-    /**
-     * Where the payload is.
-     *
-     * @return a buffer over the segment; the payload begins at {@link #payloadOffset()}.
-     */
+    /** Returns a buffer over the current segment. The current entry's payload starts at {@link #payloadOffset()}. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /**
-     * Where the payload begins in {@link #buffer()}.
-     *
-     * @return an offset in bytes.
-     */
+    /** Returns the byte offset of the current entry's payload in {@link #buffer()}. */
     public int payloadOffset() {
         return offset + RecordDescriptor.HEADER_LENGTH;
     }
 
-    /**
-     * How long the payload is.
-     *
-     * @return in bytes.
-     */
+    /** Returns the length of the current entry's payload in bytes. */
     public int payloadLength() {
         return UnsafeApi.getInt(address + offset) - RecordDescriptor.HEADER_LENGTH;
     }
 
-    /**
-     * Is the payload what entered the system?
-     *
-     * @return true if its CRC matches.
-     */
+    /** Returns true if the current entry's payload matches its CRC. */
     public boolean verifyPayload() {
         final long at = address + offset;
         final int length = UnsafeApi.getInt(at) - RecordDescriptor.HEADER_LENGTH;
@@ -569,19 +497,16 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /**
-     * Is the current entry what was appended: its header, which is not looked at while it is fresh, and its payload?
-     *
-     * @return true if all of it matches its checksums.
+     * Returns true if both the header and the payload of the current entry match their checksums. {@link #next()} alone does not verify the headers
+     * of recently written segments.
      */
     public boolean verifyRecord() {
         return RecordDescriptor.isHeaderValid(address + offset, segment.crcState()) && verifyPayload();
     }
 
     /**
-     * Is every entry of the run what was written, header and payload? In the log of a member the Syncer looks into the first one that is not, and
-     * this cursor stands before the run again.
-     *
-     * @return true if all checksums match.
+     * Returns true if the header and payload of every entry in the run match their checksums. Otherwise the cursor moves back to the start of the
+     * run, and on a cluster member the Syncer examines the first bad entry.
      */
     public boolean verifyRun() {
         final int crcState = segment.crcState();
@@ -602,26 +527,21 @@ public final class LogCursor implements AutoCloseable {
         return true;
     }
 
-    /**
-     * The file that holds the current entry, for messages.
-     *
-     * @return its path and the entry's offset.
-     */
+    /** Returns the file and offset of the current entry, for use in messages. */
     public String location() {
         return segment == null ? "released" : segment.path() + ": offset " + offset;
     }
 
-    /**
-     * Lets go of the segment, so that it can be recycled; the position is kept and taken up again by {@link #next()}.
-     */
+    /** Unpins the current segment so that it can be recycled. The cursor keeps its position, and {@link #next()} continues from there. */
     public void release() {
         unpin();
     }
 
     /**
-     * Calls {@link #release} if the current entry is the last of a released segment, which a reader at the end of an idle log would keep on the disk.
+     * Calls {@link #release} if the current entry is the last one of a compacted segment. Otherwise a cursor at the end of an idle log would keep
+     * that segment on disk.
      *
-     * @return true if it did.
+     * @return true if the segment was unpinned.
      */
     public boolean releaseIfDone() {
         final boolean isDone = segment != null && segment.isRetired() && nextIndex > segment.lastIndex();
@@ -644,9 +564,7 @@ public final class LogCursor implements AutoCloseable {
         }
     }
 
-    /**
-     * Lets go of everything. Closing twice is harmless.
-     */
+    /** Unpins the segment and frees the cursor's buffer. Closing again has no effect. */
     @Override
     public void close() {
         if (!closed) {

@@ -1,14 +1,14 @@
 package io.cairn.wal;
 
 /**
- * Where a run of records ends.
+ * The end of a sequence of records, described by its last entry.
  *
- * @param term   of that entry, or {@link FaultyRange#UNKNOWN}.
- * @param chain  of that entry as an unsigned number, or {@link FaultyRange#UNKNOWN}.
- * @param offset in its segment at which the next record would begin.
+ * @param term the term of the last entry, or {@link FaultyRange#UNKNOWN}.
+ * @param chain the unsigned chain checksum of the last entry, or {@link FaultyRange#UNKNOWN}.
+ * @param offset the offset in the segment at which the next record would start.
  */
 record LogEnd(long index, long term, long chain, int offset) {
-    /** The end of what precedes a faulty range. */
+    /** Returns the end of the records that precede a faulty range. */
     static LogEnd before(final FaultyRange range) {
         return new LogEnd(range.first() - 1, range.prevTerm(), range.prevChain(), range.offset());
     }

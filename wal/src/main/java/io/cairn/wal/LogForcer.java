@@ -14,16 +14,22 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * The Syncer's side of the log: makes groups durable, seals full segments, activates the next ones.
- * <p>
- * Order, and why a crash between any two steps is harmless. (1) The records of a full segment are forced; (2) its footer is written and forced: a
- * valid footer proves that all of its records were; (3) the next segment's header is forced, (4) it gets its final name, (5) the directory is
- * forced, (6) the metadata record names it and the floor. Nothing in the next segment counts as durable before (6), and a final name proves
- * everything before its base forced. A crash before (5) leaves a begun spare, which recovery adopts where it continues the log and drops where it
- * does not.
+ * The Syncer's side of the log. It fsyncs groups of entries, seals full segments and names (activates) their successors.
+ *
+ * <p>A roll becomes durable in this order, which makes a crash between any two steps harmless:
+ * <ol>
+ * <li>Fsync the records of the full segment.</li>
+ * <li>Write and fsync its footer. A valid footer therefore proves that all records of the segment are durable.</li>
+ * <li>Fsync the header of the next segment.</li>
+ * <li>Rename that segment to its final name. A final name therefore proves that all entries before its base index are durable.</li>
+ * <li>Fsync the directory.</li>
+ * <li>Store the new segment and the durable index in the metadata.</li>
+ * </ol>
+ * No entry in the next segment counts as durable before step (6). A crash before step (5) leaves a spare segment that is already in use. Recovery
+ * adopts that spare if it continues the log, and discards it otherwise.
  */
 final class LogForcer {
-    /** Each record that is walked is a cache miss. A longer group is entered through the sparse index. */
+    /** Stepping over a record costs a cache miss, so the end of a group with more records than this is found through the sparse index. */
     private static final int WALKED_RECORDS_MAX = 256;
     private static final int MAPPED_TAIL_BYTES = 128 << 10;
     private static final int WRITE_BEHIND_BYTES = 1 << 20;
@@ -31,7 +37,7 @@ final class LogForcer {
     private final StorageIo storageIo;
     private final Path dir;
     private final ForceMethod method;
-    /** Null where marks are stored through the mapping. */
+    /** The buffer from which marks are written with {@code pwrite}, or null if marks are stored through the mapping. */
     private final ByteBuffer markSector;
     private final boolean writesBehind;
     private final LogMetadata metadata;
@@ -44,7 +50,7 @@ final class LogForcer {
     private int lastChain;
     private long generation;
     private boolean usesEndMarks;
-    /** The segment whose marks have announced end marks since the log was opened or truncated. */
+    /** The segment in which end marks have been announced since the log was last opened or truncated, or null. */
     private Segment announced;
     private final LogHealth health;
     private final FaultyRanges faulty;
@@ -62,9 +68,7 @@ final class LogForcer {
         markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
     }
 
-    /**
-     * Stands behind the last durable record.
-     */
+    /** Sets the fsync position to the end of the last durable record. */
     void standAt(
         final Segment newSegment, final int newOffset, final long newIndex, final long newTerm, final int newChain, final long newGeneration) {
         lastTerm = newTerm;
@@ -76,7 +80,9 @@ final class LogForcer {
         announced = null;
     }
 
-    /** Called when recovery is over: the records that it syncs again may have been written without an {@link EndMark}. */
+    /**
+     * Enables end marks. Called only after recovery, because the records that recovery fsyncs again may have been written without an {@link EndMark}.
+     */
     void usesEndMarks(final boolean isUsing) {
         usesEndMarks = isUsing;
     }
@@ -89,21 +95,24 @@ final class LogForcer {
     }
 
     /**
-     * Forces what is published and not yet durable.
+     * Fsyncs the entries that are published but not yet durable.
      *
-     * @param onlyFull true to stop at the last full segment.
-     * @return how many entries became durable.
+     * @param onlyFull true to fsync only full segments, unless a write-behind of the current segment is due.
+     * @return the number of entries that became durable.
      */
     int force(final boolean onlyFull) {
         return force(onlyFull && !isWriteBehindDue(), false);
     }
 
-    /** Writing a whole segment at once stalls the other threads for many milliseconds, in the kernel or on the host. */
+    /**
+     * Returns true if enough unsynced bytes have accumulated to fsync them early. Writing back an entire segment at once stalls the other threads for
+     * many milliseconds, in the kernel or on the host.
+     */
     private boolean isWriteBehindDue() {
         return writesBehind && segment.publishedEnd() - offset >= WRITE_BEHIND_BYTES;
     }
 
-    /** Seals every segment that has ended and names the one after them, even if no entry is in it. The steps are those of any roll. */
+    /** Seals every segment that has ended and names the following segment, even if that one is empty. The steps are the same as for any roll. */
     void sealEnded() {
         force(true, true);
     }
@@ -117,8 +126,9 @@ final class LogForcer {
         }
         try {
             while (index < target || includesEmpty && segment.next() != null && segment.lastIndex() <= target) {
-                // In this order. (1) The Sequencer, about to roll, says which index is the last. (2) This thread sees that, and that all of it is
-                // published. (3) The Sequencer links the next segment. To seal and go on between (2) and (3) would lead to no segment at all.
+                // Read the link before the last index. A roll can interleave like this: (1) the Sequencer sets the segment's last index; (2) this
+                // thread sees that index, and that it is published; (3) the Sequencer links the next segment. Sealing and advancing between (2) and
+                // (3) would advance to a null segment.
                 final Segment next = segment.next();
                 final boolean isSealing = next != null && segment.lastIndex() <= target;
                 if (onlyFull && !isSealing) {
@@ -130,7 +140,8 @@ final class LogForcer {
                     final long last = segment.lastIndex();
                     activate(segment);
                     if (segment.isSealed()) {
-                        // Its footer proves that it is durable. Recovery has not read its records, so their pages may be unreadable.
+                        // The footer proves that the segment is durable. Skip its records: recovery has not read them, so their pages may be
+                        // unreadable.
                         index = last;
                         lastTerm = next.prevTerm();
                         lastChain = next.prevChain();
@@ -173,9 +184,7 @@ final class LogForcer {
         return (int)Math.min(Integer.MAX_VALUE, index - before);
     }
 
-    /**
-     * Walks the group to its last record: where it ends, and its term and chain for the mark.
-     */
+    /** Advances to the entry {@code last}, to find the end offset, term and chain checksum that the mark needs. */
     private void advanceTo(final long last) {
         final long address = segment.address();
         int at = offset;
@@ -202,7 +211,7 @@ final class LogForcer {
             index++;
         }
         if (lastAt < 0 && index >= segment.firstRecordIndex()) {
-            // An earlier group ended with the segment's last record: the footer still needs its term and chain.
+            // An earlier fsync already covered the segment's last record, but the footer still needs that record's term and chain checksum.
             lastAt = segment.offsetOf(index, faulty);
         }
         if (lastAt >= 0) {
@@ -216,7 +225,7 @@ final class LogForcer {
         if (!usesEndMarks || !marked.allowsEndMarks()) {
             putMark(marked, false);
         } else if (announced != marked) {
-            // Twice, so that the announcement survives the loss of a sector.
+            // Write two marks, so that the announcement of end marks survives the loss of one sector.
             putMark(marked, true);
             putMark(marked, true);
             announced = marked;
@@ -224,8 +233,8 @@ final class LogForcer {
     }
 
     /**
-     * Where records are written with {@code pwrite}, the mark is as well: a store through the mapping would cost a page fault each time, since a
-     * force takes the right to write away from the page.
+     * Writes the next mark. If records are written with {@code pwrite}, so is the mark: each fsync write-protects the page, so every store through
+     * the mapping would cause a page fault.
      */
     private void putMark(final Segment marked, final boolean announcesEndMarks) {
         final long sequence = marked.nextMarkSequence();
@@ -239,9 +248,7 @@ final class LogForcer {
         }
     }
 
-    /**
-     * Forces mark and records. The range runs from the mark page to the end of the group: the pages between are clean and cost nothing.
-     */
+    /** Fsyncs the mark and the records. The msync range runs from the mark page to the last record; the clean pages in between cost nothing. */
     private void forceRecords(final Segment forced, final int end) {
         if (method == ForceMethod.MSYNC_RANGE) {
             forced.region().force(SegmentDescriptor.MARKS_OFFSET, end - SegmentDescriptor.MARKS_OFFSET);
@@ -251,8 +258,9 @@ final class LogForcer {
     }
 
     /**
-     * Forcing a dirty page that is mapped interrupts every core that runs a thread of this process, one page at a time: thousands for a segment whose
-     * records nobody forced before. Letting go of all of them first is one interruption, and loses nothing of a file. Readers fault them in again.
+     * Drops a segment's page table entries before its fsync. Writing back a mapped dirty page causes a TLB shootdown on every core that runs this
+     * process, which adds up to thousands for a segment that was never fsynced. Dropping all entries first causes only one. No file data is lost, and
+     * readers fault the pages in again.
      */
     private void letGo(final Segment full) {
         if (method != ForceMethod.PWRITE_FDATASYNC) {
@@ -260,7 +268,7 @@ final class LogForcer {
         }
     }
 
-    /** The same for a long group, without the pages at its end, which the appender and the readers are using. */
+    /** Drops the page table entries of a long group before its fsync, except for the last pages, which the appender and readers are using. */
     private void letGo(final int from, final int until) {
         if (method != ForceMethod.PWRITE_FDATASYNC && until - from > 2 * MAPPED_TAIL_BYTES) {
             segment.region().dropPageTable(from, until - MAPPED_TAIL_BYTES - from);
@@ -269,7 +277,7 @@ final class LogForcer {
 
     private void seal(final Segment full) {
         if (faulty.isAnyIn(full)) {
-            // A footer says that every record was forced: it is written when the damaged ones are back.
+            // A footer asserts that every record is durable, so it is written only after the damaged records have been repaired.
             return;
         }
         if (full.isIndexIncomplete()) {
@@ -280,14 +288,14 @@ final class LogForcer {
         putFooter(full, index, lastTerm, lastChain, offset);
     }
 
-    /** Seals a segment that was damaged and is whole again; its records are forced. */
+    /** Seals a segment after its last damaged record has been repaired. Its records must already be fsynced. */
     void seal(final Segment repaired, final SegmentScan scan) {
         repaired.index(scan.index());
         repaired.indexIncomplete(false);
         putFooter(repaired, scan.end().index(), scan.end().term(), (int)scan.end().chain(), scan.end().offset());
     }
 
-    /** Where the last durable record ends. */
+    /** Returns the offset at which the last durable record ends. */
     int offset() {
         return offset;
     }
@@ -314,15 +322,13 @@ final class LogForcer {
         UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_RECORDS_END_OFFSET, offset);
         full.index().writeTo(footer);
         UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CRC_OFFSET, SegmentDescriptor.footerCrc(footer, full.footerLength()));
-        // From the last record on: zeros behind it that were only stored become durable too.
+        // Sync from the end of the last record, so that zeros stored between it and the footer become durable too.
         full.region().force(offset, full.length() - offset);
         full.sealed(true);
         full.index().sealed(footer);
     }
 
-    /**
-     * Gives a begun segment its final name, durably.
-     */
+    /** Durably renames a spare that has come into use to its final name, and records it in the metadata. */
     void activate(final Segment begun) {
         if (begun.isActivated()) {
             return;

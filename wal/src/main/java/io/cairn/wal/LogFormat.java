@@ -8,9 +8,7 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * Tells a log directory from one that is to become one, from a lost one and from somebody else's.
- */
+/** Formats log directories, and distinguishes an existing log from an empty directory, a log with lost files and an unrelated directory. */
 public final class LogFormat {
     private LogFormat() {
     }
@@ -31,8 +29,8 @@ public final class LogFormat {
     }
 
     /**
-     * Reads the identity, or formats a directory that has neither identity nor records: the identity is published last, so a directory that a crash
-     * left half formatted has none and is formatted afresh.
+     * Reads the identity, or formats the directory if it has neither an identity nor log data. The identity is written last, so a crash during
+     * formatting leaves no identity, and the next open formats the directory again.
      */
     static LogIdentity readOrFormat(final WalContext context, final RecoveryReport report) {
         final StorageIo storageIo = context.storageIo();
@@ -68,11 +66,8 @@ public final class LogFormat {
     }
 
     /**
-     * Would opening a directory begin a new log there? It has neither an identity nor anything that keeps it from being formatted.
-     *
-     * @param storageIo way to the file system.
-     * @param dir       of the log; it may be missing.
-     * @return false when there is a log, what is left of one, or something else.
+     * Returns true if opening a log in the directory would format a new one. The directory need not exist. Returns false if it holds a log, the
+     * remains of a log, or unrelated files.
      */
     public static boolean isBlank(final StorageIo storageIo, final Path dir) {
         if (storageIo.exists(dir.resolve(LogIdentity.FILE_NAME))) {
@@ -93,8 +88,8 @@ public final class LogFormat {
     }
 
     /**
-     * A directory without an identity may hold what a crash left of formatting it, and nothing else: entries or a promise beside a lost identity are
-     * a lost disk, and other files belong to somebody else.
+     * Checks one file of a directory that has no identity. Only the leftovers of an interrupted format are allowed. A named segment or hard state
+     * means that the identity was lost, and any other file means that this is not a log directory.
      */
     private static void checkBlank(final StorageIo storageIo, final Path dir, final String name) {
         if (SegmentNames.isActive(name) || name.equals(StableFile.FILE_NAME) && StableFile.isUsed(storageIo, dir)) {

@@ -1,8 +1,10 @@
 package io.cairn.wal;
 
 /**
- * Is the log still fit for writing? One failed force, write, rename or delete ends that for good: what the kernel calls durable or clean afterwards
- * proves nothing, so nothing is tried again until the log is opened and reads its files afresh. Any thread.
+ * Records whether the log may still be written. Thread-safe.
+ *
+ * <p>After one failed fsync, write, rename or delete, the kernel's view of what is clean or durable cannot be trusted. Nothing is retried until the
+ * log is reopened and has read its files again.
  */
 final class LogHealth {
     private volatile boolean failed;

@@ -11,14 +11,16 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 
 /**
- * The identity file of a log directory, published last when it is formatted: where it is, the directory is whole.
+ * The identity file of a log directory. Formatting writes it last, so its presence shows that formatting completed.
+ *
  * <pre>
  *   0 magic | 8 version i32 | 16 clusterId | 24 createdMs | 32 incarnation | 508 crc i32; zero up to 4096
  * </pre>
- * The incarnation is drawn when the directory is formatted, and again when the log may have forgotten what it acknowledged. Version 1 had none.
  *
- * @param clusterId   never 0.
- * @param incarnation never 0, but in a directory of version 1.
+ * <p>The incarnation is chosen at random when the directory is formatted, and again whenever the log may have lost acknowledged entries.
+ *
+ * @param clusterId the id that ties the directory's files together; never 0.
+ * @param incarnation the random incarnation id; 0 only in a version 1 directory, which has none.
  */
 record LogIdentity(long clusterId, long createdMs, long incarnation) {
     static final String FILE_NAME = "identity";
@@ -26,7 +28,7 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
     static final int VERSION = 2;
     static final int FILE_LENGTH = SegmentDescriptor.PAGE_LENGTH;
 
-    /** First bytes of the file: {@code CAIRNIDN}. */
+    /** The first bytes of the file: {@code CAIRNIDN}. */
     static final long MAGIC = 0x4E44_494E_5249_4143L;
 
     static final int UNUSED_OFFSET = 12;
@@ -34,14 +36,14 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
     private static final int CREATED_OFFSET = 24;
     private static final int INCARNATION_OFFSET = 32;
 
-    /** Another incarnation, durably. */
+    /** Chooses a new incarnation and stores it durably. */
     LogIdentity renew(final StorageIo storageIo, final Path dir) {
         final LogIdentity renewed = new LogIdentity(clusterId, createdMs, storageIo.randomId());
         renewed.publish(storageIo, dir);
         return renewed;
     }
 
-    /** The old identity is there until the new one is whole: a crash leaves one of the two. */
+    /** Writes the identity to a temporary file, fsyncs it and renames it. A crash leaves either the old or the new identity intact. */
     void publish(final StorageIo storageIo, final Path dir) {
         final Path temporary = dir.resolve(TEMPORARY_NAME);
         if (storageIo.exists(temporary)) {
@@ -68,7 +70,7 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         storageIo.forceDirectory(dir);
     }
 
-    /** On a full disk: all that differs stands in one sector, and a sector is old or new, never mixed. */
+    /** Overwrites the identity in place when the disk is full. This is atomic, because all fields lie within one sector. */
     private static void replace(final StorageIo storageIo, final Path dir, final UnsafeBuffer page) {
         try (StorageFile file = storageIo.open(dir.resolve(FILE_NAME), OpenMode.READ_WRITE)) {
             file.write(0, page, 0, SegmentDescriptor.SECTOR_LENGTH);
@@ -79,7 +81,6 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         }
     }
 
-    /** Reads and checks the identity. */
     static LogIdentity read(final StorageIo storageIo, final Path dir) {
         final Path path = dir.resolve(FILE_NAME);
         final UnsafeBuffer page = page();

@@ -5,19 +5,15 @@ import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 
-/**
- * The incarnation of a log that nobody has open.
- */
+/** Changes the incarnation of a log that is not open. */
 public final class LogIncarnation {
     private LogIncarnation() {
     }
 
     /**
-     * Gives the log a new incarnation: what it promised and acknowledged so far binds it no more.
+     * Gives the log a new incarnation, so that its earlier votes and acknowledgements no longer count. The directory is locked during the call.
      *
-     * @param storageIo way to the file system.
-     * @param dir       of the log; it is locked meanwhile.
-     * @return the incarnation it has from now on.
+     * @return the new incarnation.
      */
     public static long renew(final StorageIo storageIo, final Path dir) {
         final DirectoryLock held = LogFormat.lock(storageIo, dir);

@@ -7,10 +7,10 @@ import org.agrona.UnsafeApi;
 import java.util.Arrays;
 
 /**
- * What one segment knows about its records without reading them: a sparse index, the term starts and the configuration entries. The Sequencer adds
- * while the segment is active; once it is sealed the footer holds the same, and the sparse part is read from there.
- * <p>
- * Any thread reads: an entry is written before the count that covers it is published.
+ * The index of one segment: sparse record offsets, the first entry of each term, and the configuration entries. The Sequencer adds to it while the
+ * segment is active. Once the segment is sealed, the footer holds the same data, and the sparse offsets are read from the footer.
+ *
+ * <p>Any thread may read the index, because each element is written before the count that includes it is published.
  */
 final class LogIndex {
     private static final int CAPACITY_INITIAL = 4;
@@ -36,22 +36,18 @@ final class LogIndex {
         sparse = new int[2 * sparseMax];
     }
 
-    /** The segment begins at this index. Before any record is added. */
+    /** Sets the segment's base index. Must be called before any record is added. */
     void baseIndex(final long base) {
         baseIndex = base;
     }
 
-    /**
-     * Is there room for one more term start or configuration entry?
-     */
+    /** Returns false if this record would exceed the footer's capacity for term starts or configuration entries. */
     boolean hasRoom(final int type, final long term) {
         return (term == lastTerm || termCount < SegmentDescriptor.TERMS_MAX) &&
             (type != RecordDescriptor.CONFIGURATION || configurationCount < SegmentDescriptor.CONFIGURATIONS_MAX);
     }
 
-    /**
-     * Must {@link #add} be called for this record? Keeps the usual case to one comparison each.
-     */
+    /** Returns true if {@link #add} must be called for this record. Most records are not indexed, and cost only these three comparisons. */
     boolean isNoted(final int type, final long term, final int offset) {
         return offset >= nextSparseOffset || term != lastTerm || type == RecordDescriptor.CONFIGURATION;
     }
@@ -96,7 +92,7 @@ final class LogIndex {
         configurationCount = count + 1;
     }
 
-    /** Forgets the records after an index. Only during recovery, while no other thread reads, and before the segment is sealed. */
+    /** Removes the records after {@code lastIndex} from the index. Allowed only during recovery, with no readers, before the segment is sealed. */
     void truncateAfter(final long lastIndex) {
         while (sparseCount > 0 && baseIndex + sparse[2 * sparseCount - 2] > lastIndex) {
             sparseCount--;
@@ -111,9 +107,7 @@ final class LogIndex {
         lastTerm = termCount == 0 ? -1 : terms[termCount - 1];
     }
 
-    /**
-     * Where to begin walking to reach an index: the offset of an indexed record at or before it.
-     */
+    /** Returns the offset of the nearest indexed record at or before {@code index}, from which the caller scans forward. */
     int offsetBefore(final long index) {
         final int count = sparseCount;
         final int[] entries = sparse;
@@ -147,9 +141,7 @@ final class LogIndex {
         return term;
     }
 
-    /**
-     * The first index in this segment from which on all entries up to an index have the same term.
-     */
+    /** Returns the first index in this segment that has the same term as the entry at {@code index}. */
     long termStart(final long index) {
         long start = baseIndex;
         final int count = termCount;
@@ -159,9 +151,7 @@ final class LogIndex {
         return start;
     }
 
-    /**
-     * The highest index of a configuration entry at or below an index, -1 if there is none in this segment.
-     */
+    /** Returns the index of the last configuration entry at or below {@code index}, or -1 if this segment has none. */
     long configurationAtOrBelow(final long index) {
         long found = -1;
         final int count = configurationCount;
@@ -171,9 +161,7 @@ final class LogIndex {
         return found;
     }
 
-    /**
-     * Writes the entries of the footer behind its fixed part, which gets the counts. The footer must be zero before.
-     */
+    /** Writes the index after the footer's fixed part, and the element counts into the fixed part. The footer must have been zeroed. */
     void writeTo(final long footer) {
         long at = footer + SegmentDescriptor.FOOTER_FIXED_LENGTH;
         final int[] entries = sparse;
@@ -197,19 +185,17 @@ final class LogIndex {
         UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_STRIDE_OFFSET, stride);
     }
 
-    /**
-     * The footer is valid and stays: read the sparse part from there, and let the array go.
-     */
+    /** Switches to reading the sparse offsets from the footer and drops the heap array. The footer must be valid and must stay mapped. */
     void sealed(final long footer) {
         footerAddress = footer;
         sparse = null;
     }
 
     /**
-     * Takes over what a valid footer says.
+     * Loads the index from a valid footer.
      *
-     * @param footer as it was read from the disk.
-     * @param mapped where it stands in the segment.
+     * @param footer the address of the copy of the footer that was read from disk.
+     * @param mapped the address of the footer in the segment's mapping.
      */
     void readFrom(final long footer, final long mapped) {
         final int footerSparse = UnsafeApi.getInt(footer + SegmentDescriptor.FOOTER_SPARSE_COUNT_OFFSET);

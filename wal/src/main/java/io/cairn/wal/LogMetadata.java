@@ -6,15 +6,17 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What the log itself must remember beside its segments: the durable floor, the released prefix, intents, the active segment, and the boot it ran
- * under. Record 1 of the stable file; every store replaces it as a whole and forces it.
+ * The log's persistent state outside its segments: the durable index (floor), the first index, the intents of truncations and resets in progress, the
+ * active segment, and the boot id. It is record 1 of the stable file. Every update rewrites the entire record and fsyncs it.
+ *
  * <pre>
  *   24 generation | 32 firstIndex | 40 floor | 48 cutIndex (-1: none) | 56 resetIndex (-1: none) | 64 resetTerm | 72 resetChain i32
- *   76 use i32 (0: in use, 1: closed in order, 2: in use, and acknowledges before it forces) | 80 activeBase (-1: none yet)
+ *   76 use i32 (0: in use, 1: closed cleanly, 2: in use, acknowledges before fsync) | 80 activeBase (-1: none yet)
  *   88 activeSegmentId | 96 segmentIdLimit | 104 bootId length i32 | 108 bootId, up to 64 bytes
  *   172 endLost i32 | 176 undecided {first i64 (0: none), last i64} x 4 | 240 unverified i32
  * </pre>
- * Thread safe: fields are changed and stored under the monitor, the Syncer the only one to change any but {@code segmentIdLimit}.
+ *
+ * <p>Thread-safe: fields are changed and stored under the monitor. Only the Syncer changes fields other than {@code segmentIdLimit}.
  */
 final class LogMetadata {
     static final long NONE = -1;
@@ -40,7 +42,7 @@ final class LogMetadata {
     private static final int UNDECIDED_OFFSET = 176;
     private static final int UNDECIDED_MAX = 4;
     private static final int UNVERIFIED_OFFSET = UNDECIDED_OFFSET + 16 * UNDECIDED_MAX;
-    /** How many bytes of a copy have a meaning; the others before its CRC are zero. */
+    /** The number of bytes in use in each copy of the record. The remaining bytes before the CRC are zero. */
     static final int USED_LENGTH = UNVERIFIED_OFFSET + Integer.BYTES;
     private static final int SEGMENT_ID_BLOCK = 4096;
 
@@ -55,7 +57,7 @@ final class LogMetadata {
         nextSegmentId = record.getLong(SEGMENT_ID_LIMIT_OFFSET);
     }
 
-    /** What has a good checksum and says what no log writes is refused here, and followed nowhere. */
+    /** Rejects invalid fields even if the checksum matches. */
     private static void check(final UnsafeBuffer record, final StableFile file) {
         boolean isPossible = isIndex(record.getLong(FIRST_INDEX_OFFSET), 1) && isIndex(record.getLong(FLOOR_OFFSET), 0) &&
             isIndex(record.getLong(CUT_INDEX_OFFSET), NONE) && isIndex(record.getLong(RESET_INDEX_OFFSET), NONE) &&
@@ -88,7 +90,7 @@ final class LogMetadata {
         return record;
     }
 
-    /** Was the log never opened after it was formatted? */
+    /** Returns true if the log has not been opened since it was formatted. */
     static boolean isBlank(final UnsafeBuffer record) {
         return record.getLong(ACTIVE_BASE_OFFSET) == NONE && record.getInt(USE_OFFSET) == CLOSED && record.getLong(GENERATION_OFFSET) == 0;
     }
@@ -125,7 +127,7 @@ final class LogMetadata {
         return record.getInt(USE_OFFSET) == CLOSED;
     }
 
-    /** Was it in use at a level where what is acknowledged need not be forced? */
+    /** Returns true if the log is marked as in use with a durability level that acknowledges entries before their fsync. */
     synchronized boolean wasUnforced() {
         return record.getInt(USE_OFFSET) == IN_USE_UNFORCED;
     }
@@ -138,13 +140,13 @@ final class LogMetadata {
         return record.getLong(ACTIVE_SEGMENT_ID_OFFSET);
     }
 
-    /** A length that no id has was not written by a log: then it is none that this boot has. */
+    /** Returns the stored boot id. If the stored length is invalid, returns "?", which never matches the current boot id. */
     synchronized String bootId() {
         final int length = record.getInt(BOOT_ID_OFFSET);
         return length < 0 || length > BOOT_ID_LENGTH_MAX ? "?" : record.getStringWithoutLengthUtf8(BOOT_ID_OFFSET + 4, length);
     }
 
-    /** The log is in use: stop claiming that it was closed in order. */
+    /** Durably marks the log as in use, replacing the record of a clean close. */
     synchronized void opened(final long floor, final String bootId, final boolean acknowledgesUnforced) {
         if (wasUnforced()) {
             record.putInt(UNVERIFIED_OFFSET, 1);
@@ -174,7 +176,7 @@ final class LogMetadata {
         file.store(RECORD, record);
     }
 
-    /** May entries behind the end of the log have been promised? */
+    /** Returns true if acknowledged entries may be missing after the end of the log. */
     synchronized boolean isEndLost() {
         return record.getInt(END_LOST_OFFSET) != 0;
     }
@@ -186,7 +188,10 @@ final class LogMetadata {
         }
     }
 
-    /** Set by the same write that overwrites the evidence of an unclean stop, so a clean close in between does not lose it. */
+    /**
+     * Returns true if the log stopped uncleanly while it acknowledged entries before their fsync, and has not been verified since. The flag is set by
+     * the same write that overwrites the evidence of that stop, so a later clean close does not lose it.
+     */
     synchronized boolean isUnverified() {
         return record.getInt(UNVERIFIED_OFFSET) != 0;
     }
@@ -198,7 +203,10 @@ final class LogMetadata {
         }
     }
 
-    /** Was the damage at an index undecided when it was found? What is said about it later, by entries behind it, is no evidence. */
+    /**
+     * Returns true if the damage at {@code index} was undecided when it was found. The floorLag of entries appended since then is no evidence that
+     * the damaged entry was durable.
+     */
     synchronized boolean isUndecided(final long index) {
         for (int i = 0; i < UNDECIDED_MAX; i++) {
             final long first = record.getLong(undecidedAt(i));
@@ -209,7 +217,7 @@ final class LogMetadata {
         return false;
     }
 
-    /** Was any damage undecided when it was found? */
+    /** Returns true if any range of entries is recorded as undecided. */
     synchronized boolean isUndecided() {
         boolean isAny = false;
         for (int i = 0; i < UNDECIDED_MAX; i++) {
@@ -218,7 +226,10 @@ final class LogMetadata {
         return isAny;
     }
 
-    /** Remembers it. Where there is no room for it, it counts as corrupt from now on, which forgets nothing. */
+    /**
+     * Durably records a range as undecided. If all four slots are taken, the range counts as corrupt from now on, which is the safe choice because
+     * corrupt entries are never dropped.
+     */
     synchronized void undecided(final long first, final long last) {
         for (int i = 0; i < UNDECIDED_MAX; i++) {
             if (record.getLong(undecidedAt(i)) == 0) {
@@ -230,7 +241,7 @@ final class LogMetadata {
         }
     }
 
-    /** No damage is left in what was undecided and lies within these bounds. */
+    /** Durably clears the undecided ranges that start within [from, to], once no damage is left in them. */
     synchronized void decided(final long from, final long to) {
         if (forgetUndecided(from, to)) {
             file.store(RECORD, record);
@@ -254,7 +265,10 @@ final class LogMetadata {
         return UNDECIDED_OFFSET + 16 * position;
     }
 
-    /** The intent to cut: a new generation, the floor at the cut (all below it is forced by now), every mark of an older generation void. */
+    /**
+     * Durably records the intent to truncate from {@code cutIndex}. This starts a new generation, which invalidates all older marks, and sets the
+     * durable index to {@code cutIndex - 1}. The caller must have fsynced the entries below {@code cutIndex}.
+     */
     synchronized void cutting(final long cutIndex) {
         record.putLong(GENERATION_OFFSET, generation() + 1);
         record.putLong(CUT_INDEX_OFFSET, cutIndex);
@@ -268,7 +282,7 @@ final class LogMetadata {
         activated(floor, activeBase, activeSegmentId);
     }
 
-    /** The intent to discard the log after an installed snapshot. */
+    /** Durably records the intent to discard the entire log after a snapshot has been installed. */
     synchronized void resetting(final long index, final long term, final int chain) {
         record.putLong(GENERATION_OFFSET, generation() + 1);
         record.putLong(RESET_INDEX_OFFSET, index);
@@ -287,9 +301,7 @@ final class LogMetadata {
         activated(floor(), activeBase, activeSegmentId);
     }
 
-    /**
-     * An id that no segment of this directory ever had. Ids are reserved durably in blocks before any is used.
-     */
+    /** Returns a segment id that this directory has never used. Ids are reserved durably, in blocks, before they are used. */
     synchronized long takeSegmentId() {
         if (nextSegmentId >= record.getLong(SEGMENT_ID_LIMIT_OFFSET)) {
             record.putLong(SEGMENT_ID_LIMIT_OFFSET, nextSegmentId + SEGMENT_ID_BLOCK);

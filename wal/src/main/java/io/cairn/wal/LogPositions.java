@@ -4,8 +4,9 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * The appended and the durable position, each on a cache line of its own: {@code generation << 48 | index}. The Sequencer writes {@code appended},
- * the Syncer {@code durable} (and both while it truncates and the Sequencer rests). Any thread reads, with acquire.
+ * The appended and durable positions of the log, each on its own cache line and encoded as {@code generation << 48 | index}. The Sequencer writes
+ * {@code appended} and the Syncer writes {@code durable}. During a truncation the Sequencer is paused and the Syncer writes both. Any thread may read
+ * them, with acquire semantics.
  */
 final class LogPositions extends LogPositionsRhsPadding {
     static final int GENERATION_SHIFT = 48;
@@ -39,7 +40,7 @@ final class LogPositions extends LogPositionsRhsPadding {
         return position >>> GENERATION_SHIFT;
     }
 
-    /** Where the log began after it was reset last; rare. */
+    /** Returns the first index after the latest reset of the log, or 0 if there has been no reset since it was opened. */
     long discardedBelow() {
         return discardedBelow;
     }

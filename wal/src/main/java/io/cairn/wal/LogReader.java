@@ -16,15 +16,15 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Reads the entries of a log that nobody appends to, first to last, without a lock and without changing anything: where a start would recover, this
- * only looks. Every record is verified (header, payload, chain, index, term) before it is shown, and it must continue the one before, across
- * segments too. Reading ends at the first that does not; {@link #end()} says why.
- * <p>
- * What may be missing is decided as a start decides it: a log that ends below its floor (the highest index known to be forced, as metadata and
- * records say) has lost something and throws {@link WalException} of kind {@link WalException.Kind#CORRUPT}; behind the floor, what is not whole was
- * never promised.
- * <p>
- * One thread. Errors otherwise are {@link io.cairn.wal.io.StorageException}.
+ * Reads the entries of a stopped log in order, without taking its lock, running recovery or changing any file. Each record's header, payload, chain
+ * checksum, index and term are verified, and the record must continue the previous one, also across segments. Reading stops at the first invalid
+ * record, and {@link #end()} gives the reason.
+ *
+ * <p>Missing entries are judged as in recovery. The durable index (floor) is the highest index that the metadata or a record shows to be fsynced. If
+ * the log ends below it, data has been lost and the reader throws {@link WalException} of kind {@link WalException.Kind#CORRUPT}. An invalid record
+ * above it is treated as the end of the log.
+ *
+ * <p>Not thread-safe. I/O errors are thrown as {@link io.cairn.wal.io.StorageException}.
  */
 public final class LogReader implements AutoCloseable {
     private static final int METADATA_RECORD = 1;
@@ -46,11 +46,9 @@ public final class LogReader implements AutoCloseable {
     private String end;
 
     /**
-     * Looks at a log; {@link #seek} comes next.
+     * Opens the log in {@code dir} for reading. Call {@link #seek} next.
      *
-     * @param storageIo way to the file system.
-     * @param dir       of the log.
-     * @throws WalException when it is no log, or a start has to finish what was begun first.
+     * @throws WalException if the directory is not a log, or has an unfinished reset that recovery must complete first.
      */
     public LogReader(final StorageIo storageIo, final Path dir) {
         this.storageIo = storageIo;
@@ -70,7 +68,7 @@ public final class LogReader implements AutoCloseable {
         findSegments(metadata.getLong(LogMetadata.GENERATION_OFFSET));
     }
 
-    /** A crash may have left one, or more, that has entries and not its name yet. */
+    /** Lists the named segments, followed by any spares that a crash left with entries but without their final name. */
     private void findSegments(final long generation) {
         final TreeMap<Long, Path> begun = new TreeMap<>();
         for (final String name : storageIo.list(dir)) {
@@ -113,38 +111,22 @@ public final class LogReader implements AutoCloseable {
         return newest;
     }
 
-    /**
-     * Whose log this is.
-     *
-     * @return the id the directory was formatted with.
-     */
+    /** Returns the cluster id with which the directory was formatted. */
     public long clusterId() {
         return clusterId;
     }
 
-    /**
-     * The highest index known to have been forced, as far as the log was read.
-     *
-     * @return 0 where none is.
-     */
+    /** Returns the durable index: the highest index known to be fsynced, from the metadata and the records read so far. It is 0 if none is. */
     public long floor() {
         return floor;
     }
 
-    /**
-     * Was the log closed in order? Its floor is its end then.
-     *
-     * @return false after a crash.
-     */
+    /** Returns true if the log was closed cleanly, in which case its durable index is its last index. */
     public boolean isClosedInOrder() {
         return isClosedInOrder;
     }
 
-    /**
-     * The lowest index that can be read.
-     *
-     * @return one behind the last where there are no entries.
-     */
+    /** Returns the lowest readable index. If the log is empty, that is one past the last index. */
     public long firstIndex() {
         return segments.isEmpty() ? releasedBelow : Math.max(releasedBelow, baseIndex(0));
     }
@@ -160,10 +142,11 @@ public final class LogReader implements AutoCloseable {
     }
 
     /**
-     * Goes before an entry. Damage among those that lie before it does not matter. Where the log ends before it, {@link #index()} says where.
+     * Positions the reader just before an entry. Damage in earlier entries is ignored, except in the immediately preceding one. If the log ends
+     * earlier, {@link #index()} returns its last index.
      *
-     * @param fromIndex the first that {@link #next()} is to show.
-     * @throws WalException when the log has nothing to continue the entry before it.
+     * @param fromIndex the index of the first entry that {@link #next()} should move to.
+     * @throws WalException if the entry has been compacted, or if the preceding entry or the segment header is damaged.
      */
     public void seek(final long fromIndex) {
         closeReader();
@@ -189,7 +172,7 @@ public final class LogReader implements AutoCloseable {
         skipTo(fromIndex);
     }
 
-    /** Damage among what is skipped does not matter, but in the very entry before: what is to be read must continue it. */
+    /** Skips the entries before {@code fromIndex} and ignores damage in them. Only the last one must be intact, to verify its successor. */
     private void skipTo(final long fromIndex) {
         while (index < fromIndex - 1) {
             if (!reader.next()) {
@@ -209,8 +192,8 @@ public final class LogReader implements AutoCloseable {
     /**
      * Moves to the next entry.
      *
-     * @return false at the end of what is whole; {@link #end()} says why.
-     * @throws WalException when something is missing that was forced.
+     * @return false after the last intact entry; {@link #end()} gives the reason.
+     * @throws WalException if an fsynced entry is missing or damaged.
      */
     public boolean next() {
         while (end == null) {
@@ -248,7 +231,7 @@ public final class LogReader implements AutoCloseable {
         floor = Math.max(floor, index - floorLag());
     }
 
-    /** What lies behind something damaged is not shown, but it says how far the log had been forced when it was written. */
+    /** Scans the records after a damaged one. They are not returned, but their floorLag shows how far the log had been fsynced. */
     private void lookForEvidence() {
         while (reader != null) {
             while (reader.next()) {
@@ -276,7 +259,7 @@ public final class LogReader implements AutoCloseable {
         final boolean continues = reader.problem() == null && reader.baseIndex() == index + 1 && reader.prevChain() == chain &&
             reader.prevTerm() == term;
         if (!continues && nextSegment > namedCount) {
-            // What a crash left in it is of no use.
+            // A spare that does not continue the log is a crash leftover, not damage.
             end = "";
         } else if (!continues) {
             end = where(0) + (reader.problem() == null ? "the segment does not continue the one before" : reader.problem());
@@ -300,73 +283,45 @@ public final class LogReader implements AutoCloseable {
     }
 
     /**
-     * Why there is no next entry.
+     * Returns the reason why there is no next entry.
      *
-     * @return empty at the end of the log; null while it was not met; otherwise what is wrong with what lies behind, and where.
+     * @return null before the end is reached, an empty string at the regular end of the log, or else the problem and its location.
      */
     public String end() {
         return end;
     }
 
-    /**
-     * Index of the entry.
-     *
-     * @return the one before the first after {@link #seek}.
-     */
+    /** Returns the current entry's index. After {@link #seek}, this is the index of the entry before the requested one. */
     public long index() {
         return index;
     }
 
-    /**
-     * Term of the entry.
-     *
-     * @return its term.
-     */
+    /** Returns the current entry's term. */
     public long term() {
         return term;
     }
 
-    /**
-     * Chain value of the entry: equal on every replica.
-     *
-     * @return a checksum of the whole history up to it.
-     */
+    /** Returns the chain checksum over the log up to and including the current entry. It is equal on every replica. */
     public int chain() {
         return chain;
     }
 
-    /**
-     * Type of the entry.
-     *
-     * @return one of {@link RecordDescriptor}.
-     */
+    /** Returns the current entry's type, one of the constants in {@link RecordDescriptor}. */
     public int type() {
         return UnsafeApi.getShort(at() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
-    /**
-     * Flags of the entry.
-     *
-     * @return what its type makes of them.
-     */
+    /** Returns the current entry's flags, whose meaning depends on its type. */
     public int flags() {
         return UnsafeApi.getShort(at() + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
     }
 
-    /**
-     * Log time of the entry.
-     *
-     * @return milliseconds since the epoch.
-     */
+    /** Returns the current entry's timestamp (log time) in milliseconds since the epoch. */
     public long timestampMs() {
         return UnsafeApi.getLong(at() + RecordDescriptor.TIMESTAMP_OFFSET);
     }
 
-    /**
-     * Payload of the entry, from 0.
-     *
-     * @return valid until the next move.
-     */
+    /** Returns the current entry's payload, starting at offset 0. The buffer is valid until the reader moves. */
     public DirectBuffer payload() {
         return reader.payload();
     }

@@ -13,32 +13,33 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * Puts records back where they were damaged, and looks for damage while the log is in use. Runs on the Syncer.
- * <p>
- * A record goes in only as the first of its range: where it begins is known then, and the entry before it is whole. It must continue that entry's
- * chain, and the last one of a range must lead to the chain that the entry behind it continues.
- * <p>
- * Crash argument. (1) The record is stored over bytes of the range, which are damaged and which nobody reads; (2) it is forced; (3) only then does
- * the range shrink. A crash before the end of (2) keeps any subset of the sectors: the record verifies as a whole, or the bytes are damaged as
- * before and
- * the next opening finds the same range. Nothing outside the range is stored to, so no whole record can be lost. A record that has no room in its
- * segment, since the segment that held it is lost, goes to a new one: (a) it is begun and named while it is empty, which the next opening reads as a
- * segment whose records are missing, (b) as above. A footer is written when no damage is left in its segment, after all of its records were forced.
+ * Restores damaged records from copies that peers supply, and checks suspect entries while the log is in use. Runs on the Syncer.
+ *
+ * <p>Only the first entry of a faulty range can be repaired, because its position is known and the entry before it is intact. The replacement must
+ * continue that entry's chain checksum. The last replacement in a range must also produce the chain checksum that the entry after the range expects.
+ *
+ * <p>Crash argument. (1) The record is written over damaged bytes of the range, which no reader accesses. (2) It is fsynced. (3) Only then does the
+ * range shrink. A crash before (2) completes may persist any subset of the sectors. Either the entire record verifies, or the bytes are still damaged
+ * and the next open finds the same range. Nothing outside the range is written, so no intact record can be lost.
+ *
+ * <p>If the segment that held a record is lost, the record goes into a new segment. That segment is fsynced and named while it is still empty, so
+ * after a crash the next open sees a segment whose records are missing. The record is then written as above. A segment's footer is written only after
+ * all its damage is repaired and all its records are fsynced.
  */
 public final class LogRepair {
-    /** {@link #repair}: the record is back, durably. */
+    /** Result of {@link #repair}: the record has been restored and fsynced. */
     public static final int REPAIRED = 1;
 
-    /** {@link #repair}: the entry is not damaged, or one before it is and comes first. */
+    /** Result of {@link #repair}: the entry is not damaged, or an earlier entry of its range must be repaired first. */
     public static final int NOT_DUE = 0;
 
-    /** {@link #repair}: a whole record of another history: it does not continue the entry before, or not lead to the one behind. */
+    /** Result of {@link #repair}: the supplied record is intact but from a different history, as it does not match the neighbouring entries. */
     public static final int MISMATCH = -1;
 
-    /** {@link #repair}: what was given is no whole record of that entry. */
+    /** Result of {@link #repair}: the supplied bytes are not an intact record with that index. */
     public static final int DAMAGED = -2;
 
-    /** {@link #repair}: a new segment is needed and none can be had now. */
+    /** Result of {@link #repair}: the record needs a new segment, and none can be created now. */
     public static final int NO_SPACE = -3;
 
     private static final long NO_SUSPECT = -1;
@@ -73,47 +74,30 @@ public final class LogRepair {
         this.faulty = faulty;
     }
 
-    /**
-     * An entry could not be read, or its payload is not what it was: {@link #examineSuspect()} looks into it. Any thread.
-     *
-     * @param index of the entry.
-     */
+    /** Reports an entry that could not be read or failed its checksum, for {@link #examineSuspect()} to check. Any thread may call this. */
     public void suspect(final long index) {
         suspect = index;
     }
 
-    /**
-     * Is this entry being looked into? Any thread.
-     *
-     * @param index of the entry.
-     * @return true until {@link #examineSuspect()} has done so.
-     */
+    /** Returns true if the entry has been reported as suspect and {@link #examineSuspect()} has not checked it yet. Any thread may call this. */
     public boolean isSuspect(final long index) {
         return suspect == index;
     }
 
-    /**
-     * Which entry is to be looked into? Any thread.
-     *
-     * @return its index, negative for none.
-     */
+    /** Returns the index of the suspect entry that awaits checking, or a negative value if there is none. Any thread may call this. */
     public long suspect() {
         return suspect;
     }
 
-    /**
-     * Is any entry to be looked into? Any thread.
-     *
-     * @return true while {@link #examineSuspect()} has something to do.
-     */
+    /** Returns true if a suspect entry is waiting for {@link #examineSuspect()}. Any thread may call this. */
     public boolean isAnySuspect() {
         return suspect != NO_SUSPECT;
     }
 
     /**
-     * Reads the segment of an entry that somebody suspects to be damaged. Syncer.
+     * Scans the segment that holds the suspect entry and records any damage as faulty ranges. Syncer only.
      *
-     * @return true when damage was found that was not known.
+     * @return true if the scan found damage that was not known before.
      */
     public boolean examineSuspect() {
         final long index = suspect;
@@ -125,74 +109,62 @@ public final class LogRepair {
     }
 
     /**
-     * What {@link #examineSuspect()} found last. Syncer.
-     *
-     * @return the first range that was not known, which need not hold the entry that was suspected; null when it never found any.
+     * Returns the first new faulty range from the last {@link #examineSuspect()} that found one, or null if no call has. The range need not contain
+     * the suspect entry. Syncer only.
      */
     public FaultyRange newlyFound() {
         return newlyFound;
     }
 
-    /**
-     * The first faulty range that ends at or behind an index. Any thread.
-     *
-     * @param index to look from.
-     * @return the range, null when everything from there on can be read.
-     */
+    /** Returns the first faulty range that ends at or after {@code index}, or null if there is none. Any thread may call this. */
     public FaultyRange from(final long index) {
         return faulty.from(index);
     }
 
-    /**
-     * How many faulty ranges there are. Any thread.
-     *
-     * @return the count.
-     */
+    /** Returns the number of faulty ranges. Any thread may call this. */
     public int count() {
         return faulty.count();
     }
 
     /**
-     * May entries behind the end have been promised, of which nothing is left? Any thread.
-     *
-     * @return true from the opening that found so until {@link #endFound()}.
+     * Returns true if acknowledged entries may be missing after the end of the log. Recovery sets this flag and {@link #endFound()} clears it. Any
+     * thread may call this.
      */
     public boolean isEndLost() {
         return metadata.isEndLost();
     }
 
     /**
-     * Everything that was ever promised is in the log again: it reaches an entry of the present leader's term, durably. Syncer.
+     * Clears the flag of {@link #isEndLost()}. Call this once the log durably holds an entry of the current leader's term, which shows that it again
+     * has every acknowledged entry that is still needed. Syncer only.
      */
     public void endFound() {
         metadata.endLost(false);
     }
 
     /**
-     * Whether the log stopped uncleanly while it acknowledged entries before their fsync. Such entries may be missing even without a reboot, for
-     * example if the volume was detached. Any thread.
-     *
-     * @return true from the opening that found so until {@link #verified()}.
+     * Returns true if the log stopped uncleanly while it acknowledged entries before their fsync. Such entries may be missing even without a reboot,
+     * for example if the volume was detached. Recovery sets this flag and {@link #verified()} clears it. Any thread may call this.
      */
     public boolean isUnverified() {
         return metadata.isUnverified();
     }
 
-    /** Records that the log again holds everything that it may have acknowledged. Syncer. */
+    /** Records that the log again holds every entry that it may have acknowledged. Syncer only. */
     public void verified() {
         metadata.verified();
     }
 
     /**
-     * Puts the record of an entry back that is the first of a faulty range: verified by its payload's checksum and by the chain against both
-     * neighbours, and forced before it counts as there. Syncer.
+     * Restores the first entry of a faulty range. The record is verified by its payload checksum and by the chain checksums of both neighbours, and
+     * is fsynced before it counts as repaired. Syncer only.
      *
-     * @param index  of the entry.
-     * @param record buffer off the heap that holds the record as it stands in any member's log, header first.
-     * @param offset of the record in it, a multiple of eight.
-     * @param length bytes from there on that may be looked at.
+     * @param index the index of the entry to repair.
+     * @param record an off-heap buffer that holds the record, including its header, as stored in any member's log.
+     * @param offset the offset of the record in the buffer, a multiple of eight.
+     * @param length the number of bytes that may be read from {@code offset} on.
      * @return {@link #REPAIRED}, {@link #NOT_DUE}, {@link #MISMATCH}, {@link #DAMAGED} or {@link #NO_SPACE}.
-     * @throws WalException of kind {@link WalException.Kind#IO} when the device refused: final, the log must be opened again.
+     * @throws WalException of kind {@link WalException.Kind#IO} if a write or fsync fails. The log must then be reopened.
      */
     public int repair(final long index, final DirectBuffer record, final int offset, final int length) {
         forcer.checkUsable();
@@ -272,7 +244,7 @@ public final class LogRepair {
         segment.region().force(at, alignedLength);
     }
 
-    /** Behind the last record of a segment stand zeros. */
+    /** Zeroes and fsyncs the space between a segment's last record and its footer, as the format requires. */
     private void zero(final Segment segment, final int from) {
         if (from < segment.limit()) {
             segment.zero(context.storageIo(), from, segment.limit());
@@ -280,9 +252,7 @@ public final class LogRepair {
         }
     }
 
-    /**
-     * The segment that held the entry is lost: a new one takes its place in the chain.
-     */
+    /** Creates a segment to replace the lost one that held the range, and links it into the log. Returns null if that is not possible now. */
     private Segment splitAt(final FaultyRange range) {
         if (range.prevChain() == FaultyRange.UNKNOWN || range.prevTerm() == FaultyRange.UNKNOWN) {
             return null;
@@ -347,9 +317,7 @@ public final class LogRepair {
         }
     }
 
-    /**
-     * Writes the footer of a full segment whose records are all whole and forced.
-     */
+    /** Writes the footer of a full segment if all its records are intact and fsynced. */
     void resealIfWhole(final Segment segment) {
         final Segment next = segment.next();
         if (segment.isSealed() || faulty.isAnyIn(segment) || next == null || !next.isActivated()) {
@@ -361,11 +329,7 @@ public final class LogRepair {
         }
     }
 
-    /**
-     * Reads the segment that holds an entry, all that is durable of it, and notes what is damaged.
-     *
-     * @return true when there is damage now that was not known.
-     */
+    /** Scans the durable records of a segment and updates its faulty ranges. Returns true if it finds damage that was not known before. */
     private boolean examine(final Segment segment, final long durable) {
         final long lastOfSegment = segment.lastIndex();
         final long bound = Math.min(durable, lastOfSegment);
@@ -405,7 +369,7 @@ public final class LogRepair {
         }
     }
 
-    /** What was known as one range may be found as several, and the other way round. */
+    /** Returns true if any entry of the range is not yet known to be faulty. Compares by index, because a rescan may split or merge ranges. */
     private boolean isAnyNew(final FaultyRange range) {
         long index = range.first();
         while (index <= range.last()) {
@@ -418,7 +382,10 @@ public final class LogRepair {
         return false;
     }
 
-    /** The segment's index was built when the records were whole, or from a footer: it knows their terms. */
+    /**
+     * Adds to a range whether it is undecided, and its term if known. The segment's index still has the terms, because it was built while the records
+     * were intact or was loaded from the footer.
+     */
     private FaultyRange named(final Segment segment, final FaultyRange range) {
         final FaultyRange kind = range.undecided(metadata.isUndecided(range.first()));
         final boolean isOneTerm = segment.index().termStart(range.last()) <= range.first();

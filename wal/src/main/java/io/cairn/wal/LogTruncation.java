@@ -5,15 +5,23 @@ import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
 
 /**
- * Cuts the log at either end. Runs on the Syncer; for a suffix or a reset the Sequencer rests.
- * <p>
- * Suffix: (1) everything is forced, and the cut segment read up to the cut, so that damage below it is found while nothing has changed, (2) the
- * intent is forced: a new generation, the floor at the cut, (3) later segments are unlinked, newest first, and the directory is forced, (4) the cut
- * segment is zeroed from the cut on, footer and marks included, and forced, (5) the intent is cleared. A crash after (2) is finished by recovery, at
- * any instruction; before (2) nothing happened. Only after (5) is the cut acknowledged, so a removed entry never returns.
- * <p>
- * Prefix: (1) the first index is forced, (2) the segments below it are recycled or deleted. A crash between leaves files that recovery recycles,
- * whatever they hold.
+ * Truncates a suffix of the log, compacts a prefix, or resets the log. Runs on the Syncer. The Sequencer must be paused during a truncation or a
+ * reset.
+ *
+ * <p>Truncating a suffix takes these steps:
+ * <ol>
+ * <li>Fsync all entries, and scan the segment that holds the truncation point up to that point, so that damage below it is found before anything
+ * changes.</li>
+ * <li>Store and fsync the intent: a new generation, and the durable index set to the last entry that stays.</li>
+ * <li>Unlink the later segments, newest first, and fsync the directory.</li>
+ * <li>Zero the segment from the truncation point on, including its footer and marks, and fsync it.</li>
+ * <li>Clear the intent.</li>
+ * </ol>
+ * A crash before (2) changes nothing. After a crash at any point after (2), recovery finishes the truncation. The truncation is acknowledged only
+ * after (5), so a removed entry never reappears.
+ *
+ * <p>Compacting a prefix (1) stores and fsyncs the new first index, and then (2) recycles or deletes the segments below it. A crash in between leaves
+ * files that recovery recycles regardless of their contents.
  */
 final class LogTruncation {
     private final StorageIo storageIo;
@@ -49,7 +57,7 @@ final class LogTruncation {
     /**
      * Removes the entries from an index on.
      *
-     * @param from the first entry to go; at least the log's first, at most its last.
+     * @param from the first index to remove, between the log's first and last index inclusive.
      */
     void truncateSuffix(final Segment first, final long from) {
         forcer.force(false);
@@ -67,7 +75,7 @@ final class LogTruncation {
             cut.indexIncomplete(!kept.ranges().isEmpty() || cut.isIndexIncomplete());
             faulty.removeFrom(from);
             zeroFrom(cut, kept.end().offset());
-            // Whoever reads what was found to be damaged below the cut is to find it again, though entries are appended to the segment now.
+            // If the part that stays is damaged, cursors must keep verifying its headers, even though the segment is appended to again.
             cut.cold(cut.isCold() && !kept.ranges().isEmpty());
             appender.standAt(cut, kept.end().offset(), from, kept.end().term(), (int)kept.end().chain(), metadata.generation());
             forcer.standAt(cut, kept.end().offset(), from - 1, kept.end().term(), (int)kept.end().chain(), metadata.generation());
@@ -75,14 +83,14 @@ final class LogTruncation {
         } catch (final StorageException failure) {
             throw failed("the suffix from index " + from + " could not be removed", failure);
         } catch (final RuntimeException failure) {
-            // What was appended before must never be published again, nor anything forced.
+            // Fail the log, so that the entries being removed are never published again and nothing more is fsynced.
             health.fail();
             throw failure;
         }
     }
 
     private void unlinkBehind(final Segment cut) {
-        // Newest first, so that a crash never leaves a gap. The chain is short, and this is rare.
+        // Unlink the newest first, so that a crash never leaves a gap. The quadratic search is fine: the list is short and truncation is rare.
         Segment last = lastOf(cut);
         final boolean isAny = last != cut;
         while (last != cut) {
@@ -118,7 +126,7 @@ final class LogTruncation {
         cut.markSequence(0);
     }
 
-    /** Of a member's log, over damage that is known; the entry before the cut must be whole. */
+    /** Scans the segment up to the last entry that stays, which must be intact. Earlier damage is tolerated only in a cluster member's log. */
     private SegmentScan scanUpTo(final Segment cut, final long last) {
         final SegmentScan scan = SegmentScan.of(cut, metadata.generation(), last);
         if (scan.end().index() != last || faulty.find(last) != null || !scan.ranges().isEmpty() && context.singleMember()) {
@@ -137,10 +145,10 @@ final class LogTruncation {
     }
 
     /**
-     * Lets go of the segments that lie wholly below an index.
+     * Durably compacts the segments that lie entirely below an index.
      *
-     * @param isRelief the disk is full: one of them, and no more is kept for who is behind.
-     * @return the log's first segment afterwards.
+     * @param isRelief true if the disk is full: at most one segment is released, and no trailing bytes are kept for lagging followers.
+     * @return the log's new first segment.
      */
     Segment releasePrefix(final Segment first, final long below, final boolean isRelief) {
         final int countMax = isRelief ? Math.min(1, allocator.retirable()) : allocator.retirable();
@@ -166,12 +174,15 @@ final class LogTruncation {
         return newFirst;
     }
 
-    /** A footer proves that all of it is forced; where damage keeps it from being sealed, the name of the next one does. */
+    /**
+     * Returns true if the segment may be compacted. Its footer proves that it is fully fsynced. If damage prevents sealing it, the name of the next
+     * segment proves that instead.
+     */
     private boolean isReleasable(final Segment segment) {
         return segment.isSealed() || faulty.isAnyIn(segment);
     }
 
-    /** Hands the segments before the new first one to the allocator. Cursors find them retired. */
+    /** Passes the segments before {@code newFirst} to the allocator, which marks them as retired so that cursors no longer enter them. */
     void retireBefore(final Segment first, final Segment newFirst) {
         Segment segment = first;
         while (segment != newFirst) {
@@ -182,16 +193,16 @@ final class LogTruncation {
     }
 
     /**
-     * Discards every segment after the intent to do so is durable, and begins afresh behind an installed snapshot.
+     * Resets the log to an installed snapshot: stores the intent durably, deletes all segments, and starts a new one at {@code index + 1}.
      *
-     * @return the log's only segment afterwards.
+     * @return the new segment, which is the log's only one.
      */
     Segment reset(final Segment first, final long index, final long term, final int chain) {
         forcer.checkUsable();
         try {
             final FaultyRange range = faulty.find(index);
             if (range != null && range.term() == FaultyRange.UNKNOWN && index < LogPositions.index(positions.appended())) {
-                // Whether what stands behind continues the snapshot cannot be told, so it goes, and may have been promised.
+                // The later entries may have been acknowledged, but must be discarded because it is unknown whether they continue the snapshot.
                 metadata.endLost(true);
             }
             metadata.resetting(index, term, chain);
@@ -213,15 +224,13 @@ final class LogTruncation {
         } catch (final StorageException failure) {
             throw failed("the log could not be reset to index " + index, failure);
         } catch (final RuntimeException failure) {
-            // What was appended before must never be published again, nor anything forced.
+            // Fail the log, so that the discarded entries are never published again and nothing more is fsynced.
             health.fail();
             throw failure;
         }
     }
 
-    /**
-     * Prepares, begins and activates a segment where there is none.
-     */
+    /** Prepares, initialises and durably names the first segment of a log that has none. */
     Segment begin(final long base, final long prevTerm, final int prevChain) {
         final Segment fresh = allocator.takeOrPrepare();
         if (fresh == null) {

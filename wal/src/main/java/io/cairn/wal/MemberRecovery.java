@@ -9,17 +9,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Opens a log that is damaged where a single node must refuse: a member can repair it from its peers (Alagappan et al., Protocol-Aware Recovery,
- * FAST'18). What is damaged becomes {@link FaultyRange}s and stays part of the log; the log goes on behind it.
- * <p>
- * The end. A mark says where the records of a force end, with term and chain, so entries that it covers are promised even if none of them is left.
- * Where the floor says that more was forced than can be found, the log ends before it, and it is remembered durably that its end is lost: the member
- * no longer knows the last entry that it promised.
- * <p>
- * Crash argument: the files are changed in three ways only, each of which a second opening finds done or does again. Bytes behind the promised end
- * are zeroed; a footer is written again where all records of its segment are whole; a header is written again where its neighbours, or the snapshot
- * that it continues, say all of it. What is remembered (an end that was lost, what was undecided) is forced before the bytes that prove it are
- * changed.
+ * Recovers a damaged log that a single node would have to refuse, because a cluster member can repair it from its peers (Alagappan et al.,
+ * Protocol-Aware Recovery, FAST'18). Damaged entries become {@link FaultyRange}s and remain part of the log, and new entries are appended after them.
+ *
+ * <p>Finding the end. A mark gives the index, term, chain checksum and end offset of the last record of an fsync. Entries that a mark covers
+ * therefore stay in the log, as faulty entries, even if none of their records survives. If the durable index is higher than anything that can be
+ * found, the log ends earlier and "end lost" is stored durably: the member no longer knows the last entry that it acknowledged.
+ *
+ * <p>Crash argument. Existing segments are changed in only three ways, and after a crash the next open finds each change complete or repeats it:
+ * <ul>
+ * <li>Bytes after the end of the log are zeroed.</li>
+ * <li>A footer is rewritten if all records of its segment are intact.</li>
+ * <li>A header is rewritten if the neighbouring segments, or the preceding snapshot, determine all its fields.</li>
+ * </ul>
+ * "End lost" and the undecided ranges are fsynced to the metadata before the bytes that prove them are changed.
  */
 final class MemberRecovery {
     private final WalContext context;
@@ -52,10 +55,10 @@ final class MemberRecovery {
     }
 
     /**
-     * Chains the active segments again, now past their damage. The scans that {@link WalRecovery} has made are reused.
+     * Links the named segments again, this time continuing past damage. Reuses the scans that {@link WalRecovery} has made.
      *
-     * @param refusal what a single node throws; thrown here for damage that a member cannot repair either.
-     * @return false when a truncation or reset was recorded, which must be carried out first.
+     * @param refusal the exception that a single node would throw. It is thrown here if a member cannot repair the damage either.
+     * @return false if this call recorded a truncation or reset, which must be carried out before recovery continues.
      */
     boolean run(final WalException refusal) {
         log.chain.clear();
@@ -140,7 +143,10 @@ final class MemberRecovery {
         }
     }
 
-    /** Entries that should stand before a segment and do not: after what its predecessor holds, or in a segment that is lost. */
+    /**
+     * Returns the faulty range between a segment's last intact record and the base index of {@code next}. Those entries were either at the end of the
+     * segment or in a segment file that is lost.
+     */
     private static FaultyRange missingUntil(final SegmentScan scan, final Segment next) {
         final Segment segment = scan.segment();
         final LogEnd end = scan.end();
@@ -154,12 +160,12 @@ final class MemberRecovery {
     }
 
     /**
-     * Nobody can tell what the next entry would continue: the last segment holds none, its header is damaged, and so is what stands before it. So
-     * the log ends before that damage, or begins afresh behind the snapshot that covers a part of it, and its end is lost. Where nothing stands
-     * before it, only another snapshot helps.
-     * <p>
-     * Crash argument: (1) it is remembered that the end is lost; (2) the intent is durable, to cut the log there or to discard it; (3) the directory
-     * is read again, which does what the intent says, now or at the next opening.
+     * Handles a log whose last chain checksum is unknown, so that nothing can be appended: the last segment is empty, its header is damaged, and so
+     * are the records before it. The log is truncated before that damage, or reset to a snapshot that covers part of it, and "end lost" is set. If no
+     * records precede the segment, only installing another snapshot helps, and this method returns false.
+     *
+     * <p>Crash argument. (1) "End lost" is stored durably. (2) The intent to truncate or reset is stored durably. (3) Recovery starts over and
+     * carries out the intent, either now or at the next open.
      */
     private boolean truncateBeforeUnknown() {
         final String why = "the predecessor of entry " + (log.end.index() + 1) + " is unknown";
@@ -179,11 +185,12 @@ final class MemberRecovery {
     }
 
     /**
-     * The first segment is lost, or the first few. What a valid snapshot covers is not needed; for the rest an empty segment takes their place, as
-     * one takes the place of any other that is lost, and its entries are missing.
-     * <p>
-     * Crash argument: (1) the first index moves behind what is covered; (2) an empty segment is forced, (3) named and its name forced. A crash before
-     * (3) leaves a spare, and the next opening does the same again; after it, the segment is one whose records are missing.
+     * Handles the loss of one or more segments at the start of the log. Entries that a valid snapshot covers are not needed. For the rest, an empty
+     * segment is created, as for any other lost segment, and its entries become faulty.
+     *
+     * <p>Crash argument. (1) The first index is durably moved past the entries that the snapshot covers. (2) The empty segment is fsynced. (3) It is
+     * renamed and the directory is fsynced. A crash before (3) leaves a spare, and the next open repeats these steps. A crash after (3) leaves a
+     * segment whose records are missing.
      */
     private void replaceFirst() {
         final List<String> active = log.active;
@@ -212,7 +219,7 @@ final class MemberRecovery {
         } else if (log.firstIndex == context.coveredIndex() + 1 && context.coveredTerm() != FaultyRange.UNKNOWN) {
             empty.begin(log.firstIndex, context.coveredTerm(), (int)context.coveredChain(), metadata.generation());
         } else {
-            // What it continues is not known: as where a header is damaged.
+            // The previous entry's term and chain checksum are unknown, so zero the header. It is then treated like a damaged header.
             UnsafeApi.setMemory(empty.address(), SegmentDescriptor.PAGE_LENGTH, (byte)0);
         }
         empty.region().force(0, empty.length());
@@ -224,7 +231,7 @@ final class MemberRecovery {
         active.add(0, name);
     }
 
-    /** What a valid snapshot covers need not be repaired: the log begins behind it. */
+    /** Moves the first index past the faulty ranges that a valid snapshot covers, because those need no repair. */
     private void passCovered() {
         long newFirst = log.firstIndex;
         for (final FaultyRange range : List.copyOf(found)) {
@@ -243,7 +250,7 @@ final class MemberRecovery {
         }
     }
 
-    /** Does it begin behind the last entry of the snapshot? Its own first entry, where that is whole, knows better than the index. */
+    /** Returns true if the segment directly follows the snapshot. If its first record header is valid, the chain checksum must match as well. */
     private boolean continuesCovered(final Segment segment) {
         final long first = log.bytes.open(segment.file(), segment.length())
             .at(SegmentDescriptor.RECORDS_OFFSET, RecordDescriptor.HEADER_LENGTH);
@@ -253,8 +260,13 @@ final class MemberRecovery {
     }
 
     /**
-     * Where does the log end, and what of it is promised? (1) Behind a first bad record above floor and mark nothing was. (2) Up to the mark, or the
-     * floor, everything was; what lies behind both and was not read without a gap was not, and goes. (3) A floor that nothing reaches is a lost end.
+     * Determines where the log ends within the last segment:
+     * <ol>
+     * <li>Nothing was acknowledged from the first bad record above both the durable index and the mark, so the log ends before it.</li>
+     * <li>Everything up to the mark or the durable index may have been acknowledged, and stays. Entries above both are dropped unless they follow
+     * without a gap.</li>
+     * <li>If neither the records nor a mark reach the durable index, "end lost" is set.</li>
+     * </ol>
      */
     private void judgeTail(final SegmentScan scan) {
         final Segment tail = scan.segment();
@@ -308,7 +320,7 @@ final class MemberRecovery {
             " or further may have been acknowledged: this member does not vote or campaign until it has caught up with a leader"));
     }
 
-    /** Corrupt, or undecided? What was undecided once stays so, whatever entries behind it say by now. */
+    /** Classifies each faulty range as corrupt or undecided. A range recorded as undecided stays so, regardless of the floorLag of later entries. */
     private void decide() {
         final List<FaultyRange> decided = new ArrayList<>();
         for (final FaultyRange range : found) {

@@ -3,9 +3,9 @@ package io.cairn.wal;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.UnsafeApi;
 
-/** Faults in the log's pages before the appender, or a cursor far behind it, reaches them. Owner: the {@link SegmentAllocator}. */
+/** Faults in log pages before the appender, or a lagging cursor, reaches them. Runs on the thread of the {@link SegmentAllocator}. */
 final class PreTouch {
-    /** Under memory pressure a segment is evicted before it is used. Its pages are then read in runs of this length instead of one per fault. */
+    /** Under memory pressure a segment can be evicted before it is used. Its pages are then read in runs of this length instead of one per fault. */
     private static final int PREFETCH_LENGTH = 1 << 20;
 
     private final WalContext context;
@@ -30,12 +30,12 @@ final class PreTouch {
         appender = logAppender;
     }
 
-    /** Whether pages are touched for the appender. Cursors are always served. */
+    /** Returns true if pages are pre-touched for the appender. Prefetching for cursors is always enabled. */
     boolean isEnabled() {
         return isEnabled;
     }
 
-    /** @return the segment that is being appended to, or null. */
+    /** Returns the segment that is being appended to, or null before an appender has been set. */
     Segment tail() {
         return appender == null ? null : appender.touchSegment();
     }
@@ -44,9 +44,7 @@ final class PreTouch {
         return (isEnabled ? touchTail() : 0) + cursors.touchAhead();
     }
 
-    /**
-     * Makes the pages ahead of the appender writable before it gets there: adding zero atomically changes nothing beside a concurrent store.
-     */
+    /** Makes the pages ahead of the appender writable. It atomically adds zero to each page, which cannot corrupt a concurrent append. */
     private int touchTail() {
         final Segment segment = tail();
         if (segment == null || segment.isRetired()) {

@@ -5,14 +5,15 @@ import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.UnsafeApi;
 
 /**
- * Brings into memory what a cursor is about to read far behind the end of the log, so that the cursor's thread meets no page fault that waits for the
- * disk: the kernel may have let go of those pages long ago, the mapping is advised against reading ahead, and one read of a busy disk was seen to
- * take a tenth of a second, in which a leader's Sequencer did nothing for anybody.
- * <p>
- * The cursor's thread says where it stands and asks how far it may read; the allocator's thread touches the pages. Neither waits for the other.
- * Whoever reads all the same only risks a fault: all of this is a hint.
- * <p>
- * No unmapped page is touched: only the allocator's thread unmaps a segment, and it looks whether it was retired before it touches one.
+ * Prefetches the pages that a lagging cursor is about to read, so that the cursor's thread does not block in a major page fault. The kernel may have
+ * evicted those pages, and its own read-ahead is disabled for the mapping. A single read from a busy disk can take 100 ms, which would stall a
+ * leader's Sequencer.
+ *
+ * <p>The cursor's thread publishes its position and checks how far the prefetch has got. The allocator thread touches the pages. Neither waits for
+ * the other. Prefetching is only a hint: a cursor that reads anyway merely risks a page fault.
+ *
+ * <p>Unmapped pages are never touched, because only the allocator thread unmaps segments, and it checks that a segment is not retired before touching
+ * it.
  */
 final class ReadAhead {
     static final int WINDOW_LENGTH = 4 << 20;
@@ -26,16 +27,16 @@ final class ReadAhead {
     private final boolean isPreparedInline;
     private final int nearLength;
     private final AppendAlarm allocatorAlarm;
-    /** Segment and offset of what is read next, 0 before anything was asked. The cursor's thread. */
+    /** The segment id and offset that the cursor will read next, or 0 before its first request. Written by the cursor's thread. */
     private volatile long wanted;
-    /** Segment and offset up to which pages were touched. The allocator's thread. */
+    /** The segment id and offset up to which pages have been prefetched. Written by the allocator thread. */
     private volatile long reached;
-    /** Where touching began in that segment. The allocator's thread. */
+    /** The offset at which the current prefetched range starts. Allocator thread only. */
     private int touchedFrom;
-    /** What is read of the segment of that id before its mapping is touched. The allocator's thread. */
+    /** Reads pages with {@code pread} before they are touched through the mapping, to detect unreadable sectors. Allocator thread only. */
     private final FileBytes bytes = FileBytes.withoutRetries(PIECE_LENGTH);
     private long bytesId;
-    /** Of what was read, so that reading it cannot be left out. */
+    /** The sum of the touched bytes, stored so that the JIT compiler cannot eliminate the reads. */
     private long sum;
 
     ReadAhead(final WalContext context, final AppendAlarm allocatorAlarm) {
@@ -45,10 +46,10 @@ final class ReadAhead {
     }
 
     /**
-     * Was it written a moment ago, so that it is in memory? True as well where nobody drives the allocator, which would not touch anything. Whoever
-     * keeps up with the log is never kept waiting for the allocator.
+     * Returns true if no prefetch is needed because the offset was written recently and is still in memory. A cursor that keeps up with the log
+     * therefore never waits for the allocator. Also returns true with inline preparation, where there is no allocator thread to prefetch.
      *
-     * @param segment one that another one follows.
+     * @param segment the segment to be read, which must have a successor.
      */
     boolean isNearEnd(final Segment segment, final int from) {
         final Segment following = segment.next();
@@ -61,7 +62,8 @@ final class ReadAhead {
     }
 
     /**
-     * May these bytes be read? The cursor's thread, which holds that segment or the one before it.
+     * Requests a prefetch of a range, and returns true if it has completed. Called by the cursor's thread, with that segment or its predecessor
+     * pinned.
      */
     boolean covers(final Segment segment, final int from, final int until) {
         wanted = place(segment, from);
@@ -74,9 +76,9 @@ final class ReadAhead {
     }
 
     /**
-     * Touches the next pages. The allocator's thread.
+     * Prefetches the next slice of the requested range. Runs on the allocator thread.
      *
-     * @param pinned what the cursor holds, null for nothing.
+     * @param pinned the segment that the cursor has pinned, or null.
      */
     int touch(final Segment pinned) {
         final long place = wanted;
@@ -93,7 +95,7 @@ final class ReadAhead {
             touchedFrom = from;
             at = from;
         }
-        // A segment that was let go has nobody to wait for it: whoever asked finds that out by himself.
+        // Report a retired segment as fully prefetched, so that the cursor stops waiting and discovers the retirement itself.
         final int until = segment.isRetired() ? segment.limit() : Math.min(Math.min(segment.limit(), from + WINDOW_LENGTH), at + SLICE_LENGTH);
         if (at >= until) {
             return 0;
@@ -121,7 +123,7 @@ final class ReadAhead {
         sum = read;
     }
 
-    /** Whoever reads what cannot be read finds that out by himself. */
+    /** Returns false on a read error without reporting it. The cursor reports the error when it reaches those pages. */
     private boolean isReadable(final int from, final int until) {
         try {
             return bytes.isReadable(from, until - from);

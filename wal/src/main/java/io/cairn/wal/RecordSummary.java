@@ -5,21 +5,18 @@ import org.agrona.DirectBuffer;
 import java.nio.file.Path;
 
 /**
- * One record as {@link WalInspector} finds it, bad ones included.
+ * One record, valid or not, as found by {@link WalInspector}.
  *
- * @param file          of the segment.
- * @param offset        of the record in the file.
- * @param type          see {@link io.cairn.wal.layout.RecordDescriptor}.
- * @param flags         16 bits.
- * @param index         of the entry.
- * @param term          of the entry.
- * @param timestampMs   log time.
- * @param payloadCrc    CRC32C of the payload.
- * @param chain         of the log up to and with this entry.
- * @param floorLag      index minus the highest index known forced when it was appended.
- * @param payloadLength in bytes, 0 where the length is impossible.
- * @param payload       a view over the payload, valid during the visit only.
- * @param problem       null for a good record; otherwise what is wrong, and the other fields are what the bytes say.
+ * @param file the segment file that holds the record.
+ * @param offset the byte offset of the record in the file.
+ * @param type one of the record types in {@link io.cairn.wal.layout.RecordDescriptor}.
+ * @param timestampMs the entry's log time in milliseconds.
+ * @param payloadCrc the stored CRC32C of the payload.
+ * @param chain the chain checksum over the log up to and including this entry.
+ * @param floorLag the entry's index minus the durable index at the time of the append.
+ * @param payloadLength the payload's length in bytes, or 0 if the stored length is invalid.
+ * @param payload a view of the payload, valid only during the visitor's call.
+ * @param problem null for a valid record. Otherwise it describes the defect, and the other fields are unverified.
  */
 public record RecordSummary(
     Path file,
@@ -35,11 +32,7 @@ public record RecordSummary(
     int payloadLength,
     DirectBuffer payload,
     String problem) {
-    /**
-     * Is the record whole?
-     *
-     * @return true if nothing is wrong with it.
-     */
+    /** Returns true if the record passed all checks. */
     public boolean isGood() {
         return problem == null;
     }

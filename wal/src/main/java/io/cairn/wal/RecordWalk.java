@@ -4,15 +4,17 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.UnsafeApi;
 
 /**
- * Goes through the bytes of a segment once, in whatever state they are, and yields what stands there one behind the other: records, and gaps where
- * no record verifies, each with the reason. The one place that says what a whole record is: its header verifies by itself, it has the index behind
- * the one before, continues its chain, its term does not go back, and its payload is what entered the system.
- * <p>
- * Where only the payload is damaged the header tells all else, and the walk goes on behind it. Elsewhere it goes on at the next multiple of eight
- * where a header verifies that can follow.
+ * Iterates once over a segment that may be damaged. It yields, in order, records and gaps in which no record verifies, each with the reason for any
+ * failure.
+ *
+ * <p>This class alone defines an intact record: its header checksum matches, its index follows the previous one, it continues the chain checksum, its
+ * term does not decrease, and its payload matches its CRC.
+ *
+ * <p>If only the payload is damaged, the header is still usable and the iteration continues with the next record. Otherwise it resumes at the next
+ * multiple of eight that holds a valid header with a plausible index and term.
  */
 final class RecordWalk {
-    /** What is wrong where the length is zero. */
+    /** The problem that is reported if a record's length field is zero. */
     static final String MISSING = "the record is missing";
     private static final long CHAIN_MASK = 0xFFFF_FFFFL;
 
@@ -39,15 +41,15 @@ final class RecordWalk {
     }
 
     /**
-     * Goes to where a record should begin.
+     * Starts the iteration at an offset where a record is expected.
      *
-     * @param state      of the checksums of the segment's records.
-     * @param recordsEnd where their room ends.
-     * @param from       offset of the record.
-     * @param firstIndex that it should have.
-     * @param prevTerm   of the entry before, or {@link FaultyRange#UNKNOWN}.
-     * @param prevChain  of the entry before, or {@link FaultyRange#UNKNOWN}.
-     * @param indexMax   nothing behind this entry is looked at.
+     * @param state the segment's CRC state, derived from its id, on which all record checksums depend.
+     * @param recordsEnd the offset at which the segment's record area ends.
+     * @param from the offset of the first record.
+     * @param firstIndex the index that the first record should have.
+     * @param prevTerm the term of the preceding entry, or {@link FaultyRange#UNKNOWN}.
+     * @param prevChain the chain checksum of the preceding entry, or {@link FaultyRange#UNKNOWN}.
+     * @param indexMax the last index to read.
      */
     void begin(
         final int state,
@@ -72,7 +74,8 @@ final class RecordWalk {
     /**
      * Moves to the next record, or to the gap before it.
      *
-     * @return false at the end: no record follows. {@link #problem()} says why, and is null where none is looked for.
+     * @return false if no record follows. {@link #problem()} then gives the reason, or null if the last index or the end of the record area was
+     *     reached.
      */
     boolean next() {
         offset = end;
@@ -117,7 +120,7 @@ final class RecordWalk {
         return UnsafeApi.getLong(at + RecordDescriptor.TERM_OFFSET) < term ? "the term goes back" : null;
     }
 
-    /** Takes a record whose header is whole. */
+    /** Makes the record at {@code offset}, whose header is valid, the current one, and verifies its payload. */
     private void take() {
         length = UnsafeApi.getInt(bytes.at(offset, RecordDescriptor.HEADER_LENGTH));
         final long at = bytes.at(offset, length);
@@ -164,27 +167,27 @@ final class RecordWalk {
         }
     }
 
-    /** Does no record stand there? */
+    /** Returns true if the current position is a gap, in which no record header verifies. */
     boolean isGap() {
         return isGap;
     }
 
-    /** What is wrong with the record, or with what stands in the gap; null for a whole record. */
+    /** Describes what is wrong with the current record or gap, or returns null for an intact record. */
     String problem() {
         return problem;
     }
 
-    /** Where the record or the gap begins; at the end, where the next record would. */
+    /** Returns the offset of the current record or gap. After the last record, returns the offset at which another would start. */
     int offset() {
         return offset;
     }
 
-    /** Where the next record begins. */
+    /** Returns the offset at which the next record starts. */
     int end() {
         return end;
     }
 
-    /** Of the record, header and payload, until the next call. */
+    /** Returns the address of the current record's header, which its payload follows. The address is valid until the next call. */
     long address() {
         return bytes.at(offset, length);
     }
@@ -193,42 +196,45 @@ final class RecordWalk {
         return UnsafeApi.getShort(address() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
-    /** Index of the record, or of the first entry that is missing in the gap. */
+    /** Returns the index of the current record, or of the first entry missing in the current gap. */
     long first() {
         return first;
     }
 
-    /** Of the record, or of the last entry that is missing in the gap. */
+    /** Returns the index of the current record, or of the last entry missing in the current gap. */
     long index() {
         return index;
     }
 
-    /** Of the record, or of the last one before the gap. */
+    /** Returns the term of the current record, or of the last record before the current gap. */
     long term() {
         return term;
     }
 
-    /** Of the record, or of the last entry that is missing in the gap, as the one behind it says; may be unknown. */
+    /**
+     * Returns the chain checksum of the current record. For a gap, returns that of its last missing entry, taken from the next record's header. It
+     * may be {@link FaultyRange#UNKNOWN}.
+     */
     long chain() {
         return chain;
     }
 
-    /** The term of the entry before the record or the gap, or unknown. */
+    /** Returns the term of the entry before the current record or gap, or {@link FaultyRange#UNKNOWN}. */
     long termBefore() {
         return termBefore;
     }
 
-    /** The chain of the entry before the record or the gap, or unknown. */
+    /** Returns the chain checksum of the entry before the current record or gap, or {@link FaultyRange#UNKNOWN}. */
     long chainBefore() {
         return chainBefore;
     }
 
-    /** The term of the record, or of the one behind the gap. */
+    /** Returns the term of the current record, or of the first record after the current gap. */
     long termBehind() {
         return termBehind;
     }
 
-    /** The highest index that some record says was forced, of those that the walk came by; -1 for none. */
+    /** Returns the highest durable index that the floorLag of any record read so far proves, or -1 if there is none. */
     long floor() {
         return floor;
     }

@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The log as recovery finds it: the names in its directory, the segments that were opened, and those of them that form the log so far. A segment is
- * opened and read once, whichever rules are then applied to it.
+ * The working state of recovery: the file names in the log directory, the segments opened so far, and those among them that form the log. Each
+ * segment is opened and scanned only once, even if both single-node and member recovery examine it.
  */
 final class RecoveredLog {
-    /** The names of the active segments, in order. */
+    /** The file names of the named segments, in index order. */
     final List<String> active = new ArrayList<>();
     final List<String> spares = new ArrayList<>();
-    /** The segments of the log, in order. */
+    /** The segments that have been linked into the log so far, in index order. */
     final List<SegmentScan> chain = new ArrayList<>();
-    /** Segments of a damaged log that were read and forced, and have no valid footer. */
+    /** The segments of a damaged log that have no valid footer, and that member recovery has scanned and fsynced. */
     final List<Segment> repairable = new ArrayList<>();
     final FileBytes bytes;
     Evidence evidence;
@@ -37,7 +37,7 @@ final class RecoveredLog {
         bytes = FileBytes.ofLog(FileBytes.PIECE_LENGTH, context.storageIo(), context.dir());
     }
 
-    /** @return null if the header or the length of the file is damaged; {@link #problem()} says how. */
+    /** Opens a segment. Returns null if its header or file length is damaged, in which case {@link #problem()} describes the damage. */
     SegmentScan open(final String name) {
         return opened.computeIfAbsent(name, absent -> scanOf(directory.open(name, problem)));
     }
@@ -54,7 +54,7 @@ final class RecoveredLog {
         return segment == null ? null : new SegmentScan(segment, metadata.generation(), bytes);
     }
 
-    /** Makes a segment the last one of the log, reads it up to an entry, and notes what it says was forced. */
+    /** Links a segment to the end of the log, scans it up to {@code lastIndexMax}, and adds the durable index that it proves to the evidence. */
     void append(final SegmentScan scan, final long lastIndexMax) {
         if (!chain.isEmpty()) {
             tail().lastIndex(end.index());
@@ -67,27 +67,30 @@ final class RecoveredLog {
         evidence.forced(scan.floor());
     }
 
-    /** Moves the first index durably. It moves before any file goes: a crash in between leaves files that the next recovery drops, never a gap. */
+    /**
+     * Durably raises the first index. This must precede the removal of any file, so that a crash leaves surplus files, which the next recovery
+     * discards, and never a gap.
+     */
     void release(final long newFirst) {
         firstIndex = newFirst;
         metadata.released(newFirst);
     }
 
-    /** Segments that lie wholly below the first index were released: whatever they hold now, they are recycled. */
+    /** Recycles the segments that lie entirely below the first index. They have been compacted, so their contents do not matter. */
     void dropReleased() {
         while (active.size() > 1 && SegmentNames.baseIndex(active.get(1)) <= firstIndex) {
             recycle(active.get(0));
         }
     }
 
-    /** Recycles the first segments of the chain. */
+    /** Recycles the first {@code count} segments of the log. */
     void dropFirst(final int count) {
         for (int i = 0; i < count; i++) {
             recycle(nameOf(chain.remove(0)));
         }
     }
 
-    /** Takes a file out of the log; the allocator reuses it, or it is deleted. */
+    /** Removes a file from the log, and either passes it to the allocator for reuse or deletes it. */
     void recycle(final String name) {
         close(name);
         active.remove(name);
@@ -98,7 +101,7 @@ final class RecoveredLog {
         }
     }
 
-    /** Recycles the spares and closes the segments that are not part of the log, and drops what the indexes say about entries after its end. */
+    /** Recycles the unused spares, closes the segments that are not part of the log, and removes entries past the end from the segment indexes. */
     void finish() {
         for (final SegmentScan scan : chain) {
             if (!scan.segment().isSealed()) {
@@ -122,7 +125,7 @@ final class RecoveredLog {
         }
     }
 
-    /** Closes all segments; the names stay. */
+    /** Closes all opened segments, but keeps the lists of file names. */
     void close() {
         List.copyOf(opened.keySet()).forEach(this::close);
         chain.clear();
@@ -137,12 +140,12 @@ final class RecoveredLog {
         return chain.isEmpty() ? null : chain.get(0).segment();
     }
 
-    /** Null when there is no segment and the log begins afresh. */
+    /** Returns the last segment, or null if there is none and a new one must be created. */
     Segment tail() {
         return chain.isEmpty() ? null : last().segment();
     }
 
-    /** The first segment that must still be forced and sealed, or null. */
+    /** Returns the first segment that must still be fsynced and sealed, or null if there is none. */
     Segment firstUnsealed() {
         return chain.stream().map(SegmentScan::segment).filter(segment -> !segment.isSealed() && !repairable.contains(segment))
             .findFirst().orElse(null);

@@ -4,9 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/**
- * What opening a log found and did. Written while it opens, read-only afterwards.
- */
+/** Describes what recovery found and did when a log was opened. It does not change after the open. */
 public final class RecoveryReport {
     private final List<WalFinding> findings = new ArrayList<>();
     private boolean formatted;
@@ -24,133 +22,84 @@ public final class RecoveryReport {
     private long durationNs;
 
     RecoveryReport() {
-        // Filled by recovery.
+        // Recovery fills in the fields.
     }
 
-    /**
-     * Was the directory new?
-     *
-     * @return true if it was formatted.
-     */
+    /** Returns true if the directory held no log and was formatted by this open. */
     public boolean isFormatted() {
         return formatted;
     }
 
-    /**
-     * Did the log stop without an orderly close?
-     *
-     * @return true if it did.
-     */
+    /** Returns true if the log was not closed cleanly. */
     public boolean isUnclean() {
         return unclean;
     }
 
-    /**
-     * Did it stop without an orderly close under another boot of the machine? Then what was appended and not forced may be gone.
-     *
-     * @return true if it did.
-     */
+    /** Returns true if the log was not closed cleanly and the machine has rebooted since. Entries that were not fsynced may then be gone. */
     public boolean isUncleanOtherBoot() {
         return unclean && otherBoot;
     }
 
     /**
-     * May entries that were acknowledged be gone? They may where the log was in use at a level that acknowledges before it forces, and stopped
-     * without an orderly close under another boot of the machine. The directory has a new incarnation then.
-     *
-     * @return true if they may.
+     * Returns true if acknowledged entries may have been lost: the log acknowledged entries before their fsync, it was not closed cleanly, and the
+     * machine has rebooted since. The directory then has a new incarnation.
      */
     public boolean mayHaveForgotten() {
         return unclean && otherBoot && unforced;
     }
 
-    /**
-     * The first index after recovery.
-     *
-     * @return one past {@link #lastIndex()} when the log is empty.
-     */
+    /** Returns the first index after recovery. If the log is empty, that is {@link #lastIndex()} + 1. */
     public long firstIndex() {
         return firstIndex;
     }
 
-    /**
-     * The last index after recovery; everything up to it is durable.
-     *
-     * @return the index.
-     */
+    /** Returns the last index after recovery. All entries up to it are durable. */
     public long lastIndex() {
         return lastIndex;
     }
 
-    /**
-     * The highest index that was known forced when the log was opened.
-     *
-     * @return the floor.
-     */
+    /** Returns the durable index that recovery found: the highest index known to have been fsynced before this open. */
     public long floor() {
         return floor;
     }
 
-    /**
-     * The first entry that was torn by the crash, never forced, and zeroed.
-     *
-     * @return its index, -1 if none was.
-     */
+    /** Returns the index of the first torn entry, or -1 if there was none. A torn entry was never fsynced, and recovery has zeroed it. */
     public long tornIndex() {
         return tornIndex;
     }
 
     /**
-     * The first entry that a force had begun to cover and that is not there: nobody can tell whether it was acknowledged. Its bytes were copied
-     * aside.
-     *
-     * @return its index, -1 if there is none.
+     * Returns the index of the first undecided entry, or -1 if there was none. Such an entry is not intact, and its fsync had started, so it may or
+     * may not have been acknowledged. Recovery saves its bytes in a separate file.
      */
     public long undecidedIndex() {
         return undecidedIndex;
     }
 
     /**
-     * Did the end of the log get lost, now or at an earlier opening, so that the last entry that was promised is not known?
-     *
-     * @return true if it did: a member neither votes nor stands until it has caught up with a leader.
+     * Returns true if this or an earlier recovery found that acknowledged entries may be missing at the end of the log. The member then neither votes
+     * nor campaigns until it has caught up with a leader.
      */
     public boolean isEndLost() {
         return endLost;
     }
 
-    /**
-     * How many segments the log has.
-     *
-     * @return the count.
-     */
+    /** Returns the number of segments in the log. */
     public int segmentCount() {
         return segmentCount;
     }
 
-    /**
-     * How many of them had no valid footer and were read in full.
-     *
-     * @return the count.
-     */
+    /** Returns the number of segments that had no valid footer and were scanned in full. */
     public int scannedCount() {
         return scannedCount;
     }
 
-    /**
-     * How long opening took.
-     *
-     * @return in nanoseconds.
-     */
+    /** Returns how long it took to open the log, in nanoseconds. */
     public long durationNs() {
         return durationNs;
     }
 
-    /**
-     * What was not as it should be and did not keep the log from opening.
-     *
-     * @return the findings, in the order they were made.
-     */
+    /** Returns the problems that did not prevent the log from opening, in the order in which they were found. */
     public List<WalFinding> findings() {
         return Collections.unmodifiableList(findings);
     }

@@ -19,10 +19,12 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * One mapped segment file, in one of its lives: prepared, begun, activated (its name and header are durable), sealed (its footer is), retired.
- * <p>
- * Owner threads: the allocator until it is begun and after it is retired; the Sequencer writes records, {@code publishedEnd}, {@code lastIndex} and
- * {@code next}; the Syncer {@code activated}, {@code sealed} and the path. Cursors of any thread read what is published.
+ * One memory-mapped segment file. It passes through these states: prepared (an empty spare), begun (in use), activated (its final name and header are
+ * durable), sealed (its footer is durable), and retired.
+ *
+ * <p>The allocator thread owns the segment until it is begun and after it is retired. In between, the Sequencer writes the records,
+ * {@code publishedEnd}, {@code lastIndex} and {@code next}, and the Syncer writes {@code activated}, {@code sealed} and the path. Cursors on any
+ * thread read the published records.
  */
 final class Segment {
     private static final VarHandle PUBLISHED_END;
@@ -61,12 +63,12 @@ final class Segment {
     private int firstRecordOffset = SegmentDescriptor.RECORDS_OFFSET;
     private int publishedEnd = SegmentDescriptor.RECORDS_OFFSET;
 
-    /** The last index once the segment is full, before that the largest long. Published by the release of what follows. */
+    /** The index of the last entry once the segment has ended, and {@code Long.MAX_VALUE} before that. The write to {@code next} publishes it. */
     private long lastIndex = Long.MAX_VALUE;
     private volatile Segment next;
     private volatile boolean retired;
 
-    /** Pages that the disk could not read: to touch one through the mapping ends the process. Null for none; replaced, never changed. */
+    /** The pages that the disk could not read, or null if there are none. Accessing one through the mapping crashes the process. Copy-on-write. */
     private volatile BitSet unreadable;
 
     Segment(final StorageFile file, final MappedRegion region, final Path path, final long id) {
@@ -80,9 +82,7 @@ final class Segment {
         crcState = Crc32c.stateOf(id);
     }
 
-    /**
-     * Writes the header of a prepared segment: it has an id and no base. Its index is made here too, so that beginning it allocates nothing.
-     */
+    /** Writes the header of a spare, which has an id but no base index. Also creates the index, so that {@link #begin} does not allocate. */
     void putPreparedHeader(final long clusterId, final long createdMs, final boolean allowsEndMarks) {
         version = allowsEndMarks ? SegmentDescriptor.VERSION : SegmentDescriptor.VERSION_WITHOUT_END_MARKS;
         putHeaderFields(clusterId, createdMs);
@@ -102,9 +102,7 @@ final class Segment {
         SegmentDescriptor.sealSector(address);
     }
 
-    /**
-     * Begins the segment: from now on it continues the log.
-     */
+    /** Puts a spare into use by writing the header fields that link it to the end of the log. */
     void begin(final long base, final long term, final int chain, final long generation) {
         if (baseIndex != SegmentDescriptor.NOT_BEGUN) {
             throw new IllegalStateException(path + ": begun twice, at " + baseIndex + " and " + base);
@@ -125,9 +123,7 @@ final class Segment {
         SegmentDescriptor.sealSector(address);
     }
 
-    /**
-     * Takes over what a valid header says.
-     */
+    /** Initialises this segment's fields from the valid header at the given address. */
     void adopt(final long header) {
         version = UnsafeApi.getInt(header + SegmentDescriptor.VERSION_OFFSET);
         baseIndex = UnsafeApi.getLong(header + SegmentDescriptor.BASE_INDEX_OFFSET);
@@ -136,7 +132,10 @@ final class Segment {
         index = newIndex();
     }
 
-    /** The header is lost: what the name and the neighbours say stands in for it, and it is written anew once they say all of it. */
+    /**
+     * Initialises a segment whose header is damaged, with the base index from its file name. The header is rebuilt once the previous entry's term and
+     * chain checksum are known.
+     */
     void adoptDamaged(final long base) {
         baseIndex = base;
         prevTerm = FaultyRange.UNKNOWN;
@@ -145,7 +144,7 @@ final class Segment {
         index = newIndex();
     }
 
-    /** What the entry before the base is: term and chain. */
+    /** Sets the term and chain checksum of the entry that precedes the segment's base index. */
     void prev(final long term, final int chain) {
         prevTerm = term;
         prevChain = chain;
@@ -164,7 +163,7 @@ final class Segment {
         return headerDamaged;
     }
 
-    /** Writes a header anew that was damaged, durably: a crash leaves the damaged one or the new one. */
+    /** Rewrites a damaged header and fsyncs it. A crash leaves either the damaged header or the new one. */
     void rebuildHeader(final long clusterId, final long generation, final long createdMs) {
         putHeaderFields(clusterId, createdMs);
         putBegun(baseIndex, prevTerm, prevChain, generation);
@@ -173,7 +172,7 @@ final class Segment {
         headerDamaged = false;
     }
 
-    /** Some records were damaged when the index was built: it may lack term starts and configuration entries. */
+    /** Returns true if records were damaged when the index was built, so that it may lack term starts and configuration entries. */
     boolean isIndexIncomplete() {
         return indexIncomplete;
     }
@@ -188,7 +187,7 @@ final class Segment {
         return fresh;
     }
 
-    /** Takes over the index that a scan has built. */
+    /** Replaces the segment's index with one that a scan has built. */
     void index(final LogIndex scanned) {
         index = scanned;
     }
@@ -209,7 +208,7 @@ final class Segment {
         return length;
     }
 
-    /** Where records must end: the offset of the footer. */
+    /** Returns the offset of the footer, which is where the record area ends. */
     int limit() {
         return limit;
     }
@@ -218,12 +217,12 @@ final class Segment {
         return length - limit;
     }
 
-    /** Is this, as it was read from the disk, a valid footer of this segment? */
+    /** Returns true if the bytes at the given address, as read from disk, are a valid footer of this segment. */
     boolean isFooterValid(final long footer) {
         return SegmentDescriptor.isFooterValid(footer - limit, limit, length - limit, id);
     }
 
-    /** Notes pages that could not be read. */
+    /** Adds pages to the set that the disk could not read. */
     void unreadable(final BitSet pages) {
         if (!pages.isEmpty()) {
             final BitSet all = (BitSet)pages.clone();
@@ -245,10 +244,10 @@ final class Segment {
     }
 
     /**
-     * Writes zeros over the pages of a range that cannot be read, so that it can be touched again. The disk gives such a sector another place when it
-     * is written as a whole; a store into its page would have to read it first. Nothing else stands in these pages that anybody could read.
+     * Overwrites the unreadable pages of a range with zeros, so that they can be accessed through the mapping again. The disk remaps a bad sector
+     * when all of it is written. This needs {@code pwrite}, because a store through the mapping would first read the page. No readable data is lost.
      *
-     * @return how many pages there were.
+     * @return the number of pages overwritten.
      */
     int replaceUnreadable(final StorageIo storageIo, final int from, final int until) {
         final BitSet pages = unreadable;
@@ -271,7 +270,7 @@ final class Segment {
         return count;
     }
 
-    /** What cannot be read and lies outside of the faulty ranges of this segment, which are in order, holds no entry: it is written anew. */
+    /** Overwrites the unreadable pages outside the given faulty ranges, which must be sorted. Such pages hold no entries. */
     int replaceUnreadable(final StorageIo storageIo, final List<FaultyRange> within) {
         int from = 0;
         int count = 0;
@@ -282,13 +281,13 @@ final class Segment {
         return count + replaceUnreadable(storageIo, from, length);
     }
 
-    /** Zeros a range, pages that cannot be read among it. */
+    /** Zeroes a range of the segment, including any unreadable pages in it. */
     void zero(final StorageIo storageIo, final int from, final int until) {
         replaceUnreadable(storageIo, from, until);
         UnsafeApi.setMemory(address + from, until - from, (byte)0);
     }
 
-    /** Makes all pages before an offset dirty that can be read. */
+    /** Marks all readable pages before {@code until} as dirty, so that the next fsync writes them again. */
     void markDirty(final int until) {
         final BitSet pages = unreadable;
         int from = 0;
@@ -330,7 +329,7 @@ final class Segment {
         return prevChain;
     }
 
-    /** {@link #prevChain()} as an unsigned number, or {@link FaultyRange#UNKNOWN}. */
+    /** Returns {@link #prevChain()} as an unsigned number, or {@link FaultyRange#UNKNOWN} if the header is damaged and the value is not known. */
     long prevChainIfKnown() {
         return prevKnown ? Integer.toUnsignedLong(prevChain) : FaultyRange.UNKNOWN;
     }
@@ -355,7 +354,7 @@ final class Segment {
         sealed = isSealed;
     }
 
-    /** Was it read from disk, so that its headers are to be verified as they are read? */
+    /** Returns true if the segment was loaded from disk, in which case cursors verify its record headers as they read them. */
     boolean isCold() {
         return cold;
     }
@@ -365,9 +364,10 @@ final class Segment {
     }
 
     /**
-     * Asks the kernel once to read the whole of a cold segment ahead, and the one behind it, so that a reader that goes on finds that one read. Page
-     * by page, which leaves no large folios behind. The mapping itself is advised against reading ahead: without this each page would cost its reader
-     * a read of its own. The one behind is not pinned: it may be unmapped meanwhile, and advice about an address that is gone does nothing.
+     * Asks the kernel, once per segment, to prefetch this segment and the next one if they were loaded from disk. Read-ahead is disabled for the
+     * mapping, so each page would otherwise cost a separate disk read. The kernel caches the data as single pages, not as large folios.
+     *
+     * <p>The next segment is not pinned and may be unmapped concurrently. That is safe, because advice about an unmapped address has no effect.
      */
     void warm() {
         warmOne();
@@ -384,7 +384,7 @@ final class Segment {
         }
     }
 
-    /** Records before this one are damaged and covered by a snapshot. */
+    /** Sets the first usable record of the segment. The records before it are damaged, and a snapshot covers them. */
     void firstRecord(final long recordIndex, final int recordOffset) {
         firstRecordIndex = recordIndex;
         firstRecordOffset = recordOffset;
@@ -414,7 +414,7 @@ final class Segment {
         PUBLISHED_END.setRelease(this, end);
     }
 
-    /** What the appender has written since the log was opened, less the offset at which it stands here. */
+    /** Returns the value that, added to an offset in this segment, gives the bytes appended up to there since the log was opened. */
     long bytesBefore() {
         return bytesBefore;
     }
@@ -448,19 +448,20 @@ final class Segment {
     }
 
     /**
-     * Walks to a record of this segment.
+     * Finds the record with the given index, starting from the sparse index.
      *
-     * @param damaged the log's faulty ranges: a walk does not lead through one, and may begin behind it.
-     * @return its offset, -1 where the bytes on the way are not a log.
+     * @param damaged the log's faulty ranges. The search cannot pass through a range, but may restart after it.
+     * @return the record's offset, or -1 if the search runs into invalid bytes.
      */
     int offsetOf(final long wanted, final FaultyRanges damaged) {
         return offsetOf(wanted, damaged, null);
     }
 
     /**
-     * The same in a segment whose pages may have to come from the disk.
+     * Finds the record with the given index in a segment whose pages may have to be read from disk.
      *
-     * @param bytes of this segment's file: what is touched is read there first; null where it was stored or read a moment ago.
+     * @param bytes a reader of this segment's file, which checks that each page is readable before it is accessed; null if the pages were just
+     *     written or read.
      */
     int offsetOf(final long wanted, final FaultyRanges damaged, final FileBytes bytes) {
         final int indexed = bytes == null || bytes.isReadable(limit, length - limit) ? index.offsetBefore(wanted) : firstRecordOffset;
@@ -472,12 +473,13 @@ final class Segment {
                 }
             }
         }
-        // The sparse index may be read from a footer that is just being zeroed, because a suffix above the wanted entry goes.
+        // Retry from the first record: the sparse index may have come from a footer that a concurrent truncation of later entries is zeroing.
         return offset < 0 && indexed != firstRecordOffset ? walk(firstRecordOffset, wanted, bytes) : offset;
     }
 
     /**
-     * The first index from which on all entries up to one have the same term, as the records say; where some are damaged, an index behind them.
+     * Scans the records for the first index that has the same term as entry {@code wanted}. If there is damage in between, returns an index after the
+     * damage.
      */
     long termStart(final long wanted, final FaultyRanges damaged) {
         long start = wanted;
@@ -494,7 +496,7 @@ final class Segment {
                 before = FaultyRange.UNKNOWN;
                 continue;
             }
-            // Bits may have flipped since the log was opened, of a length too, and nobody has read the record since.
+            // Check the length again: it may have been corrupted since the log was opened, and no reader has verified it since.
             final int recordLength = offset <= limit - RecordDescriptor.HEADER_LENGTH ? UnsafeApi.getInt(address + offset) : 0;
             if (!RecordDescriptor.isLengthPossible(recordLength, limit - offset)) {
                 return wanted;
@@ -529,7 +531,7 @@ final class Segment {
         return -1;
     }
 
-    /** Unmaps and closes. Nobody may hold a pin. */
+    /** Unmaps the segment and closes its file. No cursor may have it pinned. */
     void close() {
         region.close();
         file.close();

@@ -12,9 +12,7 @@ import org.agrona.UnsafeApi;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * Opens segment files of a directory and checks that each is what its name says.
- */
+/** Opens the segment files of a log directory, and checks that each header matches its file name. */
 final class SegmentDirectory {
     static final String UNDECIDED_PREFIX = "undecided-";
     private static final int SEGMENT_BYTES_MAX = 1 << 30;
@@ -35,12 +33,12 @@ final class SegmentDirectory {
         return clusterId;
     }
 
-    /** The header's sector; where it cannot be read, or is not all there, bytes that are no header. */
+    /** Reads a file's header sector and returns its address. An unreadable or incomplete sector yields bytes that are not a valid header. */
     private long headerOf(final StorageFile file) {
         return head.open(file, SegmentDescriptor.RECORDS_OFFSET).at(0, SegmentDescriptor.SECTOR_LENGTH);
     }
 
-    /** Is this file whole and another segment than its name says? Somebody has exchanged files, and that is for a person. */
+    /** Returns true if the file's header is valid but names another segment or cluster. Files have then been swapped, which an operator must fix. */
     boolean isOfAnother(final String name) {
         try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
             final long address = headerOf(file);
@@ -52,7 +50,8 @@ final class SegmentDirectory {
     }
 
     /**
-     * Has a newer program written here? It begins segments at the end: they are looked at before a byte of any file is changed.
+     * Throws if a newer program has written to the log. Its segments would be at the end, so this checks the spares and the last named segment. Must
+     * run before any file is modified.
      */
     void refuseNewer(final List<String> names) {
         String last = null;
@@ -89,9 +88,9 @@ final class SegmentDirectory {
     }
 
     /**
-     * Maps a named segment and adopts its header.
+     * Maps a segment file and loads its header.
      *
-     * @return the segment, or null with the reason in {@code reason[0]}.
+     * @return the segment, or null if its header or length is invalid, with the reason in {@code reason[0]}.
      */
     Segment open(final String name, final String[] reason) {
         final Path path = dir.resolve(name);
@@ -120,11 +119,11 @@ final class SegmentDirectory {
     }
 
     /**
-     * Maps a named segment whose header or length is damaged: the name says its id and its base. A file that is too short is filled up with zeros,
-     * one that is too long loses its end, which no segment has; one of a newer version is left as it is.
+     * Maps a named segment whose header or length is damaged, taking its id and base index from the file name. A file that is too short is padded
+     * with zeros, and one that is too long is truncated. A file of a newer format version is refused and left unchanged.
      *
-     * @param length what its header says, or what segments of this log have.
-     * @return the segment, without what its predecessor ends with.
+     * @param length the length to assume if neither the header nor the file gives a valid one.
+     * @return the segment. If its header is damaged, the previous entry's term and chain checksum are not set.
      */
     Segment openDamaged(final String name, final int length) {
         final Path path = dir.resolve(name);
@@ -133,7 +132,7 @@ final class SegmentDirectory {
         final long address;
         try {
             fit(file, lengthIn(path, file, length));
-            // The marks as well: whatever of the two pages cannot be read is written anew.
+            // Read the mark page too, so that either page is recorded if it is unreadable and can be rewritten later.
             head.open(file, SegmentDescriptor.RECORDS_OFFSET).isReadable(0, SegmentDescriptor.RECORDS_OFFSET);
             address = head.at(0, SegmentDescriptor.SECTOR_LENGTH);
             region = file.map(0, (int)file.size(), true);
@@ -155,7 +154,9 @@ final class SegmentDirectory {
         return segment;
     }
 
-    /** The length that a whole header names, else that of the file, where a segment may have it: nothing is cut or filled up to any other. */
+    /**
+     * Returns the length to which a damaged segment is resized: the first valid one of the header's length, the file's size and {@code otherwise}.
+     */
     private int lengthIn(final Path path, final StorageFile file, final int otherwise) {
         final long address = headerOf(file);
         refuseNewer(path, address);
@@ -217,9 +218,7 @@ final class SegmentDirectory {
         return null;
     }
 
-    /**
-     * Is this spare begun in the present life of the log? Reads one sector and maps nothing.
-     */
+    /** Returns true if a spare was put into use in the given truncation generation. Reads only the header and maps nothing. */
     boolean isBegun(final String name, final long generation) {
         if (SegmentNames.isTemporary(name)) {
             return false;
@@ -233,10 +232,10 @@ final class SegmentDirectory {
     }
 
     /**
-     * Takes a file out of the log. One of a usable length gets the name of a segment in preparation, so that nobody mistakes what a crash left in
-     * it for something, and can be recycled; one that has such a name already may have been left half allocated and goes, as any other does.
+     * Removes a file from the log. If its length is usable, it is renamed to {@code spare-<id>.tmp} for recycling, so that its contents are never
+     * mistaken for log data. Otherwise it is deleted. A file that already has such a name is also deleted, because it may be only partly allocated.
      *
-     * @return the file to recycle, null if it was deleted.
+     * @return the file to recycle, or null if it was deleted.
      */
     SpareFile setAside(final String name, final int lengthMin, final int lengthMax) {
         final long size;
@@ -252,7 +251,7 @@ final class SegmentDirectory {
         return new SpareFile(aside, (int)size, null);
     }
 
-    /** The size of the files that are not segments. */
+    /** Returns the total size in bytes of the log's files other than segments. */
     long otherBytes() {
         long bytes = LogIdentity.FILE_LENGTH + StableFile.FILE_LENGTH;
         for (final String name : storageIo.list(dir)) {

@@ -16,22 +16,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
 
 /**
- * Makes an empty segment from a new or an old file. Each method returns null if it got none. Owner: the {@link SegmentAllocator}.
- * <p>
- * A fresh segment is allocated (a full disk shows there and not as a SIGBUS), mapped with {@link Advice#RANDOM}, and each page is made dirty through
- * the mapping: that turns the blocks into written ones and fills the page cache with single pages. Large writes would leave large folios, and
- * forcing 64 bytes would then write back a whole folio. Then: let go of the mapped pages (forcing a mapped dirty page interrupts every core that
- * runs a thread of this process, page by page, and costs each of them some microseconds; {@link Advice#DONT_NEED} does that for all at once and
- * loses nothing of a file), force, rename, force the directory.
- * <p>
- * A recycled segment gets a new id and zeros through the mapping that need no force: its blocks are written already, and where a crash brings old
- * bytes back, their checksums carry the old id and never verify; recovery zeroes what stands behind the end of the log.
- * <p>
- * Either way every page of a prepared segment is dirty, where the appender stores through the mapping: a store to a clean page would fault, a page
- * that is dirty already costs nothing. Write-back makes pages clean again after a while, hence the touching ahead of the appender.
- * <p>
- * Not so where commits wait for fsyncs: each would wait for the dirty segment to be written. There it is synced slice by slice within the
- * {@link IoBudget}, without pauses if the appender is about to need it, and stays clean until it is touched.
+ * Prepares empty segments from new or recycled files. Its methods return null if they cannot produce a segment. Runs on the thread of the
+ * {@link SegmentAllocator}.
+ *
+ * <p><b>New segments.</b> The blocks are allocated first, so that a full disk causes an error here and not a SIGBUS later. The file is mapped with
+ * {@link Advice#RANDOM}, and each page is dirtied through the mapping. This converts unwritten extents to written ones, and fills the page cache with
+ * single pages. Large writes would create large folios, and an fsync of 64 bytes would then write back an entire folio.
+ *
+ * <p>Next, {@link Advice#DONT_NEED} drops the page table entries, which loses no file data. Otherwise the write-back of each mapped dirty page would
+ * cause a TLB shootdown, which costs a few microseconds on every core that runs this process. Finally the file is fsynced and renamed, and the
+ * directory is fsynced.
+ *
+ * <p><b>Recycled segments</b> get a new id and are zeroed through the mapping. The zeros need no fsync for safety. The blocks are already written,
+ * and if a crash brings old records back, their checksums depend on the old id and never verify. Recovery zeroes everything after the end of the log.
+ *
+ * <p>If the appender stores through the mapping, a prepared segment is left dirty, because a store to a clean page would fault. Write-back eventually
+ * cleans the pages again, which is why {@link PreTouch} touches them ahead of the appender.
+ *
+ * <p>If commits wait for fsyncs, however, each of them would also wait for the dirty segment to be written. The segment is then fsynced slice by
+ * slice within the {@link IoBudget}, without pauses if the appender is about to need it, and stays clean until it is pre-touched.
  */
 final class SegmentFactory {
     private final WalContext context;
@@ -46,7 +49,7 @@ final class SegmentFactory {
     private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
     private final Span span = new Span(Operation.SEGMENT_PREPARATION);
     private final boolean isKeptClean;
-    /** Not where each commit syncs a store through the mapping, which writes back the whole folio. */
+    /** False if each commit syncs a store through the mapping, because that would write back an entire large folio. */
     private final boolean suitsLargeFolios;
 
     SegmentFactory(
@@ -70,12 +73,16 @@ final class SegmentFactory {
         suitsLargeFolios = context.acknowledgesUnforced() || context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 
-    /** Whether a new segment can do without any of its pages until the appender is near. */
+    /** Returns true if a new segment's pages need not be faulted in until the appender approaches them. */
     boolean canCreateUntouched() {
         return PreTouch.isEnabled(context) && context.acknowledgesUnforced();
     }
 
-    /** @param isTouched false to leave its pages to {@link PreTouch}; only if {@link #canCreateUntouched}. */
+    /**
+     * Creates a new segment file, or returns null if the disk is full.
+     *
+     * @param isTouched false to leave faulting in its pages to {@link PreTouch}, which is allowed only if {@link #canCreateUntouched}.
+     */
     Segment create(final int length, final boolean isTouched) {
         Segment segment = null;
         span.begin();
@@ -109,7 +116,7 @@ final class SegmentFactory {
             region = file.map(0, length, true);
             region.advise(Advice.RANDOM);
             if (!canCreateUntouched()) {
-                // Written blocks make each fsync cheaper. Where no commit waits for one, that is not worth writing the segment twice.
+                // Writing the blocks in advance makes later fsyncs cheaper. That is worth writing the segment twice only if commits wait for fsyncs.
                 dirty(file, region);
             }
             final Segment segment = new Segment(file, region, temporary, id);
@@ -140,7 +147,10 @@ final class SegmentFactory {
         }
     }
 
-    /** @return false if the slice is left to the mapping. The first always is: its header and marks are synced that way, and want small pages. */
+    /**
+     * Zeroes a slice with a write that may create large folios. Returns false if the caller must use the mapping instead. That is always so for the
+     * first slice, whose header and marks are synced through the mapping and need small pages.
+     */
     private boolean writeZeros(final StorageFile file, final MappedRegion region, final int at, final int length) {
         if (at == 0 || !suitsLargeFolios || !file.cacheZeros(at, length)) {
             return false;
@@ -160,7 +170,8 @@ final class SegmentFactory {
     }
 
     /**
-     * A full disk is remembered until it is seen to have room again, and appends go on as long as segments are left; anything else is an error.
+     * Handles a failure to prepare a segment. A full disk is recorded until space is available again, and appends continue while prepared segments
+     * last. Any other error fails the log.
      */
     private Segment refused(final StorageException failure, final String what) {
         if (failure.kind() == StorageException.Kind.NO_SPACE) {
@@ -182,16 +193,16 @@ final class SegmentFactory {
                     storageIo.delete(path);
                 }
             } catch (final StorageException ignore) {
-                // The first failure is the one to report; opening the log again removes the file.
+                // The caller reports the original failure. The next open removes the file.
             }
         }
     }
 
     /**
-     * Gives an old segment a new life. A crash on the way leaves a file whose index range is released, or one that is named as a spare: both are
-     * recycled again.
+     * Turns an old segment file into an empty spare. A crash leaves either a file below the first index or one with a spare's name, and the next open
+     * discards both.
      *
-     * @param length that of the file, or less.
+     * @param length the new segment's length, at most that of the file.
      */
     Segment recycle(final SpareFile spare, final int length) {
         span.begin();
@@ -210,7 +221,11 @@ final class SegmentFactory {
         return reopen(spare, length);
     }
 
-    /** @param isOld true when its pages may have to come from the disk. */
+    /**
+     * Gives a mapped file a new segment id and zeroes it.
+     *
+     * @param isOld true if its pages may have to be read from disk, in which case they are first checked for unreadable sectors.
+     */
     private Segment recycle(final StorageFile file, final MappedRegion region, final Path path, final boolean isOld) {
         final int segmentBytes = region.buffer().capacity();
         Segment recycled = null;
@@ -234,7 +249,7 @@ final class SegmentFactory {
             final Segment segment = new Segment(file, region, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
             if (context.forceMethod() != ForceMethod.MSYNC_RANGE) {
-                // The first fdatasync would write all these zeros in the way of a commit.
+                // Fsync the zeros now. Otherwise the first commit's fdatasync would have to write them all.
                 file.force();
             }
             final Path spare = dir.resolve(SegmentNames.spare(id));
@@ -246,14 +261,14 @@ final class SegmentFactory {
             return refused(failure, "a segment could not be recycled");
         } finally {
             if (recycled == null) {
-                // The file stays, and opening the log again sets it aside; it is not tried again before, for a force may have failed.
+                // Leave the file for the next open to discard. It must not be retried before then, because an fsync may have failed.
                 region.close();
                 file.close();
             }
         }
     }
 
-    /** Where a sector cannot be read, a store into its page ends the process: such a file gets no new life. */
+    /** Returns true if every sector of the file is readable. Otherwise it must not be recycled: a store to a bad page would crash the process. */
     private boolean isReadable(final StorageFile file, final int segmentBytes) {
         bytes.open(file, segmentBytes);
         boolean isReadable = true;
@@ -265,7 +280,10 @@ final class SegmentFactory {
         return isReadable;
     }
 
-    /** A shorter length is fsynced before any header names it. The file keeps its first blocks, which a new one might not get on a full disk. */
+    /**
+     * Reopens and recycles a file, shrinking it if necessary. The shorter length is fsynced before any header refers to it. Shrinking keeps the
+     * file's first blocks, which a new file might not get on a full disk.
+     */
     private Segment reopen(final SpareFile spare, final int length) {
         final Path path = spare.path();
         diskBytes.addAndGet(length - spare.length());
@@ -301,7 +319,7 @@ final class SegmentFactory {
             storageIo.forceDirectory(dir);
             return true;
         } catch (final StorageException failure) {
-            // Whatever the reason: the directory's entries may be lost and are called durable, the log's own among them.
+            // Any failed directory fsync is fatal: the kernel may now treat lost directory entries as clean, including those of the log itself.
             health.fail();
             segment.close();
             throw new WalException(WalException.Kind.IO, failure.getMessage() + "; no segment could be prepared, open the log again", failure);

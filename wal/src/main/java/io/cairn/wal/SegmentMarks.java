@@ -3,9 +3,7 @@ package io.cairn.wal;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.UnsafeApi;
 
-/**
- * What the marks of a segment say: how far a force had begun to reach, and what stands at its end.
- */
+/** The contents of a segment's mark page. Each mark identifies the last entry of an fsync that had started. */
 final class SegmentMarks {
     private long index;
     private long term;
@@ -16,9 +14,9 @@ final class SegmentMarks {
     private boolean lost;
 
     /**
-     * Reads them.
+     * Reads the mark page and selects the valid mark with the highest index.
      *
-     * @param generation of the log: marks of another one say nothing.
+     * @param generation the log's current truncation generation. Marks of other generations are not evidence.
      */
     void read(final FileBytes bytes, final Segment segment, final long generation) {
         index = -1;
@@ -48,40 +46,40 @@ final class SegmentMarks {
         }
     }
 
-    /** The highest entry that a force had begun to cover; -1 for none. */
+    /** Returns the highest index for which an fsync had started, or -1 if there is no valid mark. */
     long index() {
         return index;
     }
 
-    /** The term of that entry. */
+    /** Returns the term of the entry at {@link #index()}. */
     long term() {
         return term;
     }
 
-    /** The chain of that entry. */
+    /** Returns the chain checksum of the entry at {@link #index()}. */
     long chain() {
         return chain;
     }
 
-    /** The offset behind that entry. */
+    /** Returns the offset at which the record of the entry at {@link #index()} ends. */
     int end() {
         return end;
     }
 
-    /** The highest that any mark has. */
+    /** Returns the highest sequence number of any valid mark, in any generation. */
     long sequence() {
         return sequence;
     }
 
-    /** Can nobody tell, because the disk does not read them? */
+    /** Returns true if the mark page is unreadable, so that it is unknown which fsyncs had started. */
     boolean isLost() {
         return lost;
     }
 
     /**
-     * Whether the records must be followed by an {@link EndMark}.
+     * Returns true if a mark announces that the records must be followed by an {@link EndMark}.
      *
-     * @param floor of the metadata. Opening and closing raise it to the end of the log, which cancels earlier announcements.
+     * @param floor the durable index in the metadata. Opening and closing the log raise it to the last index, which cancels earlier announcements.
      */
     boolean announcesEndMarks(final long floor) {
         return announcedIndex > floor;

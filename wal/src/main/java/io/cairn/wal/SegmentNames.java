@@ -1,9 +1,12 @@
 package io.cairn.wal;
 
 /**
- * Names of segment files. {@code <baseIndex>-<segmentId>.wal} once the segment's name and header are durable; {@code spare-<segmentId>.wal} while it
- * is prepared or begun but not yet activated; {@code spare-<segmentId>.tmp} while it is being prepared. Both numbers in decimal, 20 digits, so that
- * names sort as their numbers do.
+ * Builds and parses the names of segment files. Numbers have 20 decimal digits, so that names sort in numeric order.
+ * <ul>
+ * <li>{@code spare-<segmentId>.tmp}: being prepared.</li>
+ * <li>{@code spare-<segmentId>.wal}: prepared, or in use but not yet activated.</li>
+ * <li>{@code <baseIndex>-<segmentId>.wal}: activated, with a durable header.</li>
+ * </ul>
  */
 final class SegmentNames {
     static final String SUFFIX = ".wal";

@@ -12,8 +12,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 
 /**
- * Reads any segment file record by record, however damaged, and changes nothing. Behind a bad record it goes on at the next 8-byte boundary where a
- * record verifies.
+ * Reads a segment file record by record, however damaged it is, without modifying it. After a bad record it resumes at the next 8-byte boundary where
+ * a record verifies.
  */
 final class SegmentReader implements AutoCloseable {
     private final Path path;
@@ -104,11 +104,7 @@ final class SegmentReader implements AutoCloseable {
         }
     }
 
-    /**
-     * Moves to the next record, good or bad.
-     *
-     * @return false at the end: nothing but zeros follows.
-     */
+    /** Moves to the next record, valid or not. Returns false at the end, where at most an end mark and zeros follow. */
     boolean next() {
         if (problem != null || baseIndex == SegmentDescriptor.NOT_BEGUN || isAtEnd) {
             return false;
@@ -133,12 +129,12 @@ final class SegmentReader implements AutoCloseable {
         return EndMark.skip(bytes, crcState, at, limit);
     }
 
-    /** Where the current record's header is, until the next call of anything here. */
+    /** Returns the address of the current record's header. The address is valid until the next call on this reader. */
     long at() {
         return bytes.at(offset, RecordDescriptor.HEADER_LENGTH);
     }
 
-    /** The payload of the current record, good or bad, until the next call of anything here. */
+    /** Returns the current record's payload, even if the record is invalid. The buffer is valid until the next call on this reader. */
     UnsafeBuffer payload() {
         final int recordLength = UnsafeApi.getInt(at());
         final boolean isPossible = RecordDescriptor.isLengthPossible(recordLength, limit - offset);
@@ -169,7 +165,7 @@ final class SegmentReader implements AutoCloseable {
     SegmentSummary summary() {
         rewind();
         while (next()) {
-            // Counting only.
+            // Iterating counts the intact records and finds their end.
         }
         final boolean isActive = SegmentNames.isActive(path.getFileName().toString());
         final SegmentSummary.State state;
@@ -205,7 +201,7 @@ final class SegmentReader implements AutoCloseable {
         return path;
     }
 
-    /** Where the footer is, until the next call of anything here. */
+    /** Returns the address of the footer. The address is valid until the next call on this reader. */
     long footer() {
         return bytes.at(limit, length - limit);
     }
@@ -242,12 +238,12 @@ final class SegmentReader implements AutoCloseable {
         return generation;
     }
 
-    /** Why the file is not a segment, null if it is one. */
+    /** Describes what is wrong with the segment's header or length, or returns null if both are valid. */
     String problem() {
         return problem;
     }
 
-    /** What is wrong with the current record, null if nothing is. */
+    /** Describes what is wrong with the current record, or returns null if it is intact. */
     String recordProblem() {
         return recordProblem;
     }
@@ -256,7 +252,7 @@ final class SegmentReader implements AutoCloseable {
         return offset;
     }
 
-    /** Offset behind the last good record. */
+    /** Returns the offset at which the last intact record read so far ends. */
     int goodEnd() {
         return goodEnd;
     }
@@ -269,7 +265,7 @@ final class SegmentReader implements AutoCloseable {
         return UnsafeApi.getLong(at() + RecordDescriptor.INDEX_OFFSET);
     }
 
-    /** What the index of a record at any offset is; reads no more than its page. */
+    /** Returns the index field of the record at an arbitrary offset, reading only the pages that hold its header. */
     long indexAt(final int at) {
         if (sparse == null) {
             sparse = new FileBytes(SegmentDescriptor.PAGE_LENGTH).open(file, length);

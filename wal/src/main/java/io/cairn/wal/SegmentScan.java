@@ -9,8 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one segment holds, read from end to end and past any damage: intact records go into an index, the others become faulty ranges. It decides
- * nothing. A single node looks at the {@linkplain #intactEnd() intact prefix}, a member at all {@linkplain #ranges() ranges}.
+ * Scans one segment from start to end, continuing past damage. Records go into an index, and damaged entries become faulty ranges. The caller decides
+ * what to do about the damage: a single node uses the {@linkplain #intactEnd() intact prefix}, and a cluster member uses all {@linkplain #ranges()
+ * ranges}.
  */
 final class SegmentScan {
     private final Segment segment;
@@ -27,7 +28,7 @@ final class SegmentScan {
     private boolean isDirtyAfterEnd;
     private boolean isDirtyAfterIntactEnd;
 
-    /** The segment's base must be known; the term and chain of its predecessor may be unknown. */
+    /** The segment's base index must be known. The term and chain checksum of the preceding entry may be unknown. */
     SegmentScan(final Segment segment, final long generation, final FileBytes bytes) {
         this.segment = segment;
         this.generation = generation;
@@ -35,9 +36,9 @@ final class SegmentScan {
     }
 
     /**
-     * Scans a segment of an open log up to an entry.
+     * Scans a segment of an open log up to the entry {@code lastIndexMax}.
      *
-     * @throws WalException of kind {@link WalException.Kind#IO} when the device fails as a whole, and not for single sectors.
+     * @throws WalException of kind {@link WalException.Kind#IO} if the device itself fails. Single unreadable sectors count as damage instead.
      */
     static SegmentScan of(final Segment segment, final long generation, final long lastIndexMax) {
         final FileBytes bytes = new FileBytes(FileBytes.PIECE_LENGTH);
@@ -53,11 +54,11 @@ final class SegmentScan {
     }
 
     /**
-     * For recovery: gives the segment its index, from its footer if that is valid and otherwise from its records. What was read before is not read
-     * again, unless it reaches beyond the bound.
+     * Loads the segment's index during recovery, from its footer if that is valid and otherwise by scanning its records. An earlier scan is reused
+     * unless it went beyond {@code lastIndexMax}.
      *
-     * @param cutLimit     the last entry that a pending truncation leaves; a footer that reaches beyond it is void.
-     * @param lastIndexMax records after this entry are ignored.
+     * @param cutLimit the last index that a truncation in progress keeps. A footer that covers later entries is ignored.
+     * @param lastIndexMax the last index to read.
      */
     void load(final long cutLimit, final long lastIndexMax) {
         if (segment.isSealed()) {
@@ -88,7 +89,7 @@ final class SegmentScan {
         floor = end.index();
     }
 
-    /** Reads the records. What follows the given entry is neither read nor called damaged. */
+    /** Scans the records up to {@code lastIndexMax}. Later records are neither indexed nor reported as damaged. */
     void scan(final long lastIndexMax) {
         index = segment.newIndex();
         ranges.clear();
@@ -123,7 +124,7 @@ final class SegmentScan {
         intactReason = ranges.isEmpty() ? reason : ranges.get(0).reason();
         final boolean isEmpty = intactReason.equals(RecordWalk.MISSING);
         while (isEmpty && dirtyAt < length && bytes.problem(dirtyAt, 1) != null) {
-            // The log ends before this unreadable page: nothing was appended there.
+            // Skip this unreadable page: the log ends before it, so it holds no entries.
             dirtyAt = bytes.firstNonZero((dirtyAt & -SegmentDescriptor.PAGE_LENGTH) + SegmentDescriptor.PAGE_LENGTH, length);
         }
         isDirtyAfterIntactEnd = dirtyAt < length;
@@ -132,7 +133,9 @@ final class SegmentScan {
         }
     }
 
-    /** The last of the faulty ranges that directly follow the intact prefix, if an intact record follows it; otherwise null. */
+    /**
+     * Finds the first run of adjacent faulty ranges and returns its last range. Returns null if there is no damage or no intact record follows it.
+     */
     FaultyRange lastOfFirstDamage() {
         int last = 0;
         while (last + 1 < ranges.size() && ranges.get(last + 1).first() == ranges.get(last).last() + 1) {
@@ -141,14 +144,14 @@ final class SegmentScan {
         return ranges.isEmpty() || ranges.get(last).last() == end.index() ? null : ranges.get(last);
     }
 
-    /** Lets the segment begin after a faulty range, and indexes it from there. */
+    /** Makes the segment start after a faulty range, and rebuilds its index from there. */
     void skip(final FaultyRange range, final long lastIndexMax) {
         segment.firstRecord(range.last() + 1, range.endOffset());
         scan(lastIndexMax);
         segment.index(index);
     }
 
-    /** Everything after the given end was overwritten with zeros. */
+    /** Updates the scan's results after everything past {@code newEnd} has been zeroed. */
     void onZeroedAfter(final LogEnd newEnd) {
         end = newEnd;
         index.truncateAfter(end.index());
@@ -158,12 +161,11 @@ final class SegmentScan {
     }
 
     /**
-     * A range that begins where reading ended.
+     * Creates a faulty range from the end of the scanned records to the entry {@code last}.
      *
-     * @param last       entry of it.
-     * @param isExact    false when it ends there at the latest.
-     * @param termThere  of the last one, or unknown.
-     * @param chainThere of the last one, or unknown.
+     * @param isExact true if the range ends exactly at {@code lastEnd}, false if that offset is only an upper bound.
+     * @param termThere the term of the entry {@code last}, or {@link FaultyRange#UNKNOWN}.
+     * @param chainThere the chain checksum of the entry {@code last}, or {@link FaultyRange#UNKNOWN}.
      */
     FaultyRange trailing(final long last, final int lastEnd, final boolean isExact, final long termThere, final long chainThere) {
         final boolean isTermKnown = termThere == end.term() || last == end.index() + 1;
@@ -187,17 +189,19 @@ final class SegmentScan {
         return marks;
     }
 
-    /** The highest index that the footer or some record says was forced. */
+    /** Returns the highest index that the footer, or the floorLag of any record, proves to be durable. */
     long floor() {
         return floor;
     }
 
-    /** The last entry read, past any damage. Damage that no valid record header follows is not a range: it begins after this. */
+    /**
+     * Returns the last entry found, including entries after damage. Damage that no valid header follows starts here, and is not in {@link #ranges()}.
+     */
     LogEnd end() {
         return end;
     }
 
-    /** Why no record stands at {@link #end()}. */
+    /** Describes why there is no record after {@link #end()}. */
     String reason() {
         return reason;
     }
@@ -206,22 +210,22 @@ final class SegmentScan {
         return isDirtyAfterEnd;
     }
 
-    /** The last entry before the first damage. */
+    /** Returns the last entry before the first damage. */
     LogEnd intactEnd() {
         return ranges.isEmpty() ? end : LogEnd.before(ranges.get(0));
     }
 
-    /** Why no intact record stands at {@link #intactEnd()}. */
+    /** Describes why there is no intact record after {@link #intactEnd()}. */
     String intactReason() {
         return intactReason;
     }
 
-    /** The offset after the intact prefix and its end mark. */
+    /** Returns the offset after the intact prefix and its end mark, if it has one. */
     int unusedFrom() {
         return unusedFrom;
     }
 
-    /** Is there anything but zeros from {@link #unusedFrom()} on? */
+    /** Returns true if there are non-zero bytes at or after {@link #unusedFrom()}. */
     boolean isDirtyAfterIntactEnd() {
         return isDirtyAfterIntactEnd;
     }

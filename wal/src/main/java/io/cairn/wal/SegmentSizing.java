@@ -3,20 +3,21 @@ package io.cairn.wal;
 import io.cairn.wal.io.StorageException;
 
 /**
- * Chooses the length of the next segment from the write rate, the size of the log and the room on its volume. Lengths are the minimum times a power
- * of two, or the maximum, so that released segments are likely to fit again. Owner: the {@link SegmentAllocator}.
- * <p>
- * The wall clock is used because it is the one that a simulation controls. A step in it only makes a few segments shorter or longer.
+ * Chooses the length of the next segment from the write rate, the size of the log and the free space on its volume. A length is either the minimum
+ * times a power of two or the maximum, so that compacted segments are likely to be reusable. Runs on the thread of the {@link SegmentAllocator}.
+ *
+ * <p>The rate is measured with the wall clock, because that is the clock that the simulator controls. A clock step only makes a few segments shorter
+ * or longer.
  */
 final class SegmentSizing {
-    /** A segment is to hold what is written in this time. */
+    /** A segment is sized to hold the bytes that are written in this many milliseconds. */
     private static final double RECENT_MS = 2_000;
-    /** The time constant with which a burst is forgotten. Until then its segments are kept for the next one. */
+    /** The time constant with which the peak write rate decays. Until it has decayed, a burst's segments are kept for the next burst. */
     private static final double PEAK_MS = 15_000;
-    /** Each segment takes a file descriptor and a mapping, so a long log gets long segments at any rate. */
+    /** A segment is at least 1/32 of the log at any write rate, because each segment needs a file descriptor and a mapping. */
     private static final int LOG_SHARE = 32;
     private static final int ROOM_SHARE = 16;
-    /** A segment is oversized if it is more than this many times as long as the rate needs. */
+    /** A segment is oversized if it is more than this many times as long as the write rate requires. */
     private static final int SLACK = 4;
 
     private final WalContext context;
@@ -37,14 +38,18 @@ final class SegmentSizing {
         lengthMax = context.segmentBytes();
     }
 
-    /** The last segment of a log that was just opened tells the load before. */
+    /** Initialises the estimate after the log is opened. The length of the last segment stands in for the earlier peak load. */
     void start(final long nowMs, final long appended, final int tailLength) {
         lastMs = nowMs;
         appendedBytes = appended;
         peakBytes = tailLength > lengthMin ? tailLength : 0;
     }
 
-    /** @param appended the bytes appended since some fixed point. */
+    /**
+     * Updates the decaying estimates of the recent and the peak write rate.
+     *
+     * @param appended a running total of the bytes appended to the log.
+     */
     void update(final long nowMs, final long appended, final long reserved, final boolean trimming) {
         if (nowMs > lastMs) {
             recentBytes *= StrictMath.exp((lastMs - nowMs) / RECENT_MS);
@@ -63,13 +68,13 @@ final class SegmentSizing {
         peakBytes = 0;
     }
 
-    /** Asks the file system for its free space. If it does not answer, the last value stays. */
+    /** Records the log's size and queries the volume's free space. If the query fails, the previous value is kept. */
     void measure(final long currentLogBytes) {
         logBytes = currentLogBytes;
         try {
             usableBytes = context.storageIo().usableSpaceBytes(context.dir());
         } catch (final StorageException ignore) {
-            // A full disk still shows when a segment is allocated.
+            // A full disk is still detected when a segment is allocated.
         }
     }
 
@@ -77,12 +82,15 @@ final class SegmentSizing {
         return usableBytes;
     }
 
-    /** What new segments may take; negative if the volume has less than is to be left free. */
+    /** Returns the bytes available for new segments: the free space minus the reservation. The result may be negative. */
     long roomBytes() {
         return usableBytes - reservedBytes;
     }
 
-    /** Without a reservation the file system decides, which may give a privileged process more than it calls usable. */
+    /**
+     * Returns true if a new segment would leave the reserved space free. Without a reservation the file system decides, because a privileged process
+     * may get more than the reported usable space.
+     */
     boolean mayCreate(final int length) {
         return reservedBytes == 0 || roomBytes() >= length;
     }
@@ -91,12 +99,12 @@ final class SegmentSizing {
         return Math.min(lengthFor(recentBytes), lengthForRoom());
     }
 
-    /** Whether a released segment can stand in for a new one. */
+    /** Returns true if a compacted segment of this length can be recycled instead of creating a new one. */
     boolean suits(final int length) {
         return length >= nextLength() && length <= (long)SLACK * nextLength() && !isOversized(length);
     }
 
-    /** Whether a spare of this length is to be given back. */
+    /** Returns true if a spare of this length is too large for the load or the free space, so that its space should be freed. */
     boolean isOversized(final int length) {
         return exceedsLoad(length) || length > lengthMin && length > 2 * (roomBytes() / ROOM_SHARE);
     }
@@ -105,15 +113,18 @@ final class SegmentSizing {
         return length > lengthFor(SLACK * peakBytes);
     }
 
-    /** Whether the longest segment is filled within two seconds, so that zeros written ahead are overwritten before they are written back. */
+    /**
+     * Returns true if segments have a fixed length, or if the longest segment fills within two seconds. At that rate, zeros written in advance are
+     * overwritten before write-back reaches them.
+     */
     boolean isFast() {
         return isFixed() || recentBytes >= lengthMax;
     }
 
     /**
-     * Whether a released segment is likely to be recycled soon, or a new one may not be allowed.
+     * Returns true if a compacted segment should be kept, because it is likely to be recycled soon or there may be no space for a new one.
      *
-     * @param recyclesOnlyWhenFast true where new files are taken at lower rates.
+     * @param recyclesOnlyWhenFast true if the allocator prefers new files at low write rates.
      */
     boolean isWorthKeeping(final int length, final boolean recyclesOnlyWhenFast) {
         if (length < lengthMin || length > lengthMax || isOversized(length)) {

@@ -3,19 +3,17 @@ package io.cairn.wal;
 import java.nio.file.Path;
 
 /**
- * One segment file as {@link WalInspector} finds it.
+ * One segment file as found by {@link WalInspector}.
  *
- * @param file         its path.
- * @param state        what it is used for.
- * @param segmentId    id of this life of the file, -1 where the header does not say.
- * @param baseIndex    index of its first entry, -1 where it is not begun.
- * @param lastIndex    index of its last whole entry, {@code baseIndex - 1} where it has none.
- * @param entryCount   how many whole entries it holds.
- * @param segmentBytes length of the file.
- * @param usedBytes    bytes up to the end of the last whole entry.
- * @param generation   truncation generation in which it was begun.
- * @param createdMs    when it was prepared, milliseconds since 1970.
- * @param problem      why it is {@link State#DAMAGED}, otherwise null.
+ * @param segmentId the segment id, which changes when the file is recycled; -1 if the header is invalid.
+ * @param baseIndex the index of the first entry, or -1 if the segment is unused or damaged.
+ * @param lastIndex the index of the last intact entry, or {@code baseIndex - 1} if there is none; -1 if the header is invalid.
+ * @param entryCount the number of intact entries.
+ * @param segmentBytes the length of the file.
+ * @param usedBytes the offset at which the last intact entry ends.
+ * @param generation the truncation generation in which the segment was first used.
+ * @param createdMs the time at which the segment was prepared, in milliseconds since the epoch.
+ * @param problem the reason why the segment is {@link State#DAMAGED}, or null in any other state.
  */
 public record SegmentSummary(
     Path file,
@@ -29,23 +27,21 @@ public record SegmentSummary(
     long generation,
     long createdMs,
     String problem) {
-    /**
-     * What a segment file is used for.
-     */
+    /** The stage of its life cycle that a segment file is in. */
     public enum State {
-        /** Prepared, holds nothing. */
+        /** The segment is prepared and empty. */
         SPARE,
 
-        /** Appended to, not yet named durably. */
+        /** The segment is in use, but still has a spare's file name. */
         BEGUN,
 
-        /** Named, without a footer: the end of the log. */
+        /** The segment has its final name and no footer, so it is normally the last one of the log. */
         ACTIVE,
 
-        /** Full, with a valid footer. */
+        /** The segment has ended and has a valid footer. */
         SEALED,
 
-        /** The header is not valid. */
+        /** The segment's header or file length is invalid. */
         DAMAGED
     }
 }

@@ -3,9 +3,9 @@ package io.cairn.wal;
 import java.nio.file.Path;
 
 /**
- * A file that is no part of the log and may become a segment again.
+ * A file that is no longer part of the log and can be recycled as a new segment.
  *
- * @param segment its previous life, still mapped; null for a file that an earlier run left.
+ * @param segment the old segment, which is still mapped, or null if the file was left over from before the log was opened.
  */
 record SpareFile(Path path, int length, Segment segment) {
     static SpareFile of(final Segment segment) {

@@ -12,22 +12,24 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 
 /**
- * A small file of checksummed records that are replaced as a whole. Each record has two slots that alternate, each slot two copies on pages of their
- * own; a copy fills less than one sector.
+ * A small file of checksummed records, each of which is replaced atomically. A record has two slots that are written alternately, and each slot has
+ * two copies on separate pages. A copy fits into one sector.
+ *
  * <pre>
- *   page   0          1          2          3          4 … 7
- *   +----------+----------+----------+----------+---------------+
- *   | promise  | promise  | promise  | promise  | log metadata, |
- *   | slot 0   | slot 1   | slot 0   | slot 1   | the same way  |
- *   | copy 0   | copy 0   | copy 1   | copy 1   |               |
- *   +----------+----------+----------+----------+---------------+
+ *   page   0            1            2            3            4 … 7
+ *   +------------+------------+------------+------------+---------------+
+ *   | hard state | hard state | hard state | hard state | log metadata, |
+ *   | slot 0     | slot 1     | slot 0     | slot 1     | same layout   |
+ *   | copy 0     | copy 0     | copy 1     | copy 1     |               |
+ *   +------------+------------+------------+------------+---------------+
  *   copy:  0 magic | 8 version i32 | 12 record i32 | 16 sequence | 24 fields | 508 crc i32; the rest of its page is zero
  * </pre>
- * Crash argument. Write k goes to slot k mod 2 and leaves slot k−1 alone, so every crash leaves k−1 whole or k whole. A sector is old or new,
- * never mixed, so a copy that does not verify is damage and not a crash: one of a slot is repaired from the other; two of one slot may have held
- * the newest promise, so the file is refused.
- * <p>
- * Thread safe: the Syncer and the allocator write different fields.
+ *
+ * <p>Crash argument. Write k goes to slot k mod 2 and leaves write k−1 untouched in the other slot, so any crash leaves k−1 or k intact. Sector
+ * writes are atomic, so an invalid copy means damage and not a crash. One bad copy in a slot is repaired from the other. If both are bad the file is
+ * refused, because they may have held the latest term and vote.
+ *
+ * <p>Thread-safe, because both the Syncer and the allocator thread store records.
  */
 final class StableFile implements AutoCloseable {
     static final String FILE_NAME = "stable";
@@ -41,7 +43,7 @@ final class StableFile implements AutoCloseable {
     static final int RECORD_OFFSET = 12;
     static final int SEQUENCE_OFFSET = 16;
 
-    /** First bytes of a copy: {@code CAIRNSTB}. */
+    /** The first bytes of each copy: {@code CAIRNSTB}. */
     static final long MAGIC = 0x4254_534E_5249_4143L;
 
     private final StorageFile file;
@@ -55,9 +57,7 @@ final class StableFile implements AutoCloseable {
         this.health = health;
     }
 
-    /**
-     * Creates the file with every copy valid, and forces it. The caller forces the directory.
-     */
+    /** Creates the file with all copies valid, and fsyncs it. The caller must fsync the directory. */
     static void format(final StorageIo storageIo, final Path dir, final UnsafeBuffer promise, final UnsafeBuffer metadata) {
         final Path path = dir.resolve(FILE_NAME);
         try (StorageFile created = storageIo.open(path, OpenMode.CREATE_NEW)) {
@@ -71,9 +71,7 @@ final class StableFile implements AutoCloseable {
         }
     }
 
-    /**
-     * Does any whole copy say more than a blank one?
-     */
+    /** Returns true if any intact copy shows that the log has been used since it was formatted. */
     static boolean isUsed(final StorageIo storageIo, final Path dir) {
         final UnsafeBuffer copy = new UnsafeBuffer(BufferUtil.allocateDirectAligned(PAGE_LENGTH, BitUtil.CACHE_LINE_LENGTH));
         try (StorageFile file = storageIo.open(dir.resolve(FILE_NAME), OpenMode.READ)) {
@@ -108,7 +106,7 @@ final class StableFile implements AutoCloseable {
         return new StableFile(file, health);
     }
 
-    /** What a newer program wrote is no damage: nobody must be told to give up a promise for it. */
+    /** Throws if the file has a newer format version. That must not be reported as damage, or an operator might discard a valid term and vote. */
     private static void refuseNewer(final StorageIo storageIo, final Path path) {
         final UnsafeBuffer copy = new UnsafeBuffer(0, 0);
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
@@ -125,11 +123,7 @@ final class StableFile implements AutoCloseable {
         }
     }
 
-    /**
-     * Reads the newest record, and makes all its copies whole and durable again.
-     *
-     * @param dst receives the newest copy.
-     */
+    /** Reads the newest version of a record into {@code dst}, then rewrites all its copies and fsyncs them. */
     synchronized void load(final int record, final UnsafeBuffer dst) {
         long newest = -1;
         bytes.open(file, FILE_LENGTH);
@@ -147,8 +141,8 @@ final class StableFile implements AutoCloseable {
                     "restore the file from a copy");
             }
         }
-        // What was read may be in the page cache only (a force that failed marks pages clean), and a damaged copy is one too few: write the newest
-        // everywhere and force it before anybody relies on it.
+        // The record may exist only in the page cache, because a failed fsync marks pages clean, and a damaged copy must be replaced. So write the
+        // newest version to all copies and fsync it before it is used.
         put(record, dst, newest + 1);
         put(record, dst, newest + 2);
         file.force();
@@ -159,9 +153,7 @@ final class StableFile implements AutoCloseable {
         return file.path();
     }
 
-    /**
-     * Replaces a record and forces it: on return the new one survives a power loss.
-     */
+    /** Replaces a record and fsyncs it. Once this returns, the new version survives a power loss. */
     synchronized void store(final int record, final UnsafeBuffer src) {
         if (health.isFailed()) {
             throw new WalException(WalException.Kind.IO, file.path() + ": an earlier operation failed; open the log again");

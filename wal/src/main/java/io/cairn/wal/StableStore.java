@@ -4,19 +4,19 @@ import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Term and vote, durable before they are spoken: the promise of a node. Kept in the file {@code stable} beside the log, in two alternating slots of
- * two copies each.
- * <p>
- * Owner: the Syncer. {@link #term()} and {@link #vote()} may be read by any thread, each by itself.
+ * Stores Raft's hard state, the current term and vote, which must be durable before the node sends a message that depends on them. They are kept in
+ * the log directory's file {@code stable}, in two alternating slots with two copies each.
+ *
+ * <p>Only the Syncer may store. Any thread may read {@link #term()} and {@link #vote()}, but the two reads together are not atomic.
  */
 public final class StableStore {
-    /** No vote in this term. */
+    /** The value of {@link #vote()} if the node has not voted in the current term. */
     public static final int NO_VOTE = -1;
 
     private static final int RECORD = 0;
     private static final int TERM_OFFSET = StableFile.FIELDS_OFFSET;
     private static final int VOTE_OFFSET = TERM_OFFSET + 8;
-    /** How many bytes of a copy have a meaning; the others before its CRC are zero. */
+    /** The number of bytes in use in each copy of the record. The remaining bytes before the CRC are zero. */
     static final int USED_LENGTH = VOTE_OFFSET + 4;
 
     private final StableFile file;
@@ -41,31 +41,23 @@ public final class StableStore {
         return record.getLong(TERM_OFFSET) == 0 && record.getInt(VOTE_OFFSET) == NO_VOTE;
     }
 
-    /**
-     * The highest term this node has promised.
-     *
-     * @return the term.
-     */
+    /** Returns the latest term that has been stored durably. */
     public long term() {
         return term;
     }
 
-    /**
-     * Whom it voted for in that term.
-     *
-     * @return a member id or {@link #NO_VOTE}.
-     */
+    /** Returns the id of the member that this node voted for in {@link #term()}, or {@link #NO_VOTE}. */
     public int vote() {
         return vote;
     }
 
     /**
-     * Makes a promise durable: on return it survives a power loss.
+     * Stores and fsyncs the term and vote. Once this returns, they survive a power loss.
      *
-     * @param newTerm never lower than {@link #term()}.
-     * @param newVote for whom, or {@link #NO_VOTE}; within a term it changes only from {@link #NO_VOTE}.
-     * @throws WalException of kind {@link WalException.Kind#USAGE} when the promise would go back, of kind {@link WalException.Kind#IO} when the
-     *                      device refused: then neither may be spoken.
+     * @param newTerm the term, which must not be lower than {@link #term()}.
+     * @param newVote the id of the member voted for, or {@link #NO_VOTE}. A vote cannot be changed or withdrawn within a term.
+     * @throws WalException of kind {@link WalException.Kind#USAGE} if the term would decrease or the vote would change, or of kind
+     *     {@link WalException.Kind#IO} if the write or fsync fails. The node must then not act on the new term or vote.
      */
     public void store(final long newTerm, final int newVote) {
         if (newTerm < term || newTerm == term && vote != NO_VOTE && newVote != vote) {

@@ -3,26 +3,26 @@ package io.cairn.wal;
 import java.util.Locale;
 
 /**
- * What is made of an entry that is not whole where the log is opened, by what is known of it: the table of docs/formats/wal.md, a row each. Every
- * combination of evidence matches exactly one.
+ * Classifies an entry that recovery finds not to be intact. Each constant is one row of the recovery table in docs/formats/wal.md, and every
+ * combination of evidence matches exactly one row.
  */
 enum Verdict {
-    /** It was forced, and all that was is held by a valid snapshot. */
+    /** The entry was fsynced, but a valid snapshot covers all of the damage. */
     COVERED(Known.YES, Known.ANY, Known.YES, Done.PASSED, Done.PASSED),
 
-    /** It was forced, so it may have been acknowledged. */
+    /** The entry was fsynced, so it may have been acknowledged, and no snapshot covers the damage. */
     CORRUPT(Known.YES, Known.ANY, Known.NO, Done.REFUSED, Done.FAULTY),
 
-    /** A force had begun to cover it, and nobody can tell whether it ended. */
+    /** An fsync of the entry had started, and it is unknown whether it finished. */
     UNDECIDED(Known.NO, Known.YES, Known.NO, Done.KEPT_ASIDE, Done.FAULTY),
 
-    /** The same, and a valid snapshot holds it: who has peers needs it no more. */
+    /** An fsync of the entry had started, but a valid snapshot covers the damage, so a cluster member no longer needs the entry. */
     REPLACED(Known.NO, Known.YES, Known.YES, Done.KEPT_ASIDE, Done.PASSED),
 
-    /** No force had begun to cover it, so it was never acknowledged. */
+    /** No fsync of the entry had started, so it was never acknowledged as durable. */
     TORN(Known.NO, Known.NO, Known.ANY, Done.CUT, Done.CUT);
 
-    /** What a row asks of one kind of evidence. */
+    /** The value that a row of the table requires of one kind of evidence. */
     private enum Known {
         YES("yes"), NO("no"), ANY("–");
 
@@ -37,21 +37,21 @@ enum Verdict {
         }
     }
 
-    /** What is done about it. */
+    /** The action that recovery takes for a verdict. */
     enum Done {
-        /** Reported; the log begins behind it. */
+        /** The damage is reported, and the log starts after it. */
         PASSED("reported, the log begins after it"),
 
-        /** The log does not open, and nothing is changed. */
+        /** The log is not opened, and no file is changed. */
         REFUSED("refused"),
 
-        /** Its bytes are copied to a file for a person; then as cut. */
+        /** The entry's bytes are copied to a file for inspection, and the log is then truncated before the entry. */
         KEPT_ASIDE("set aside, then truncated"),
 
-        /** It stays part of the log, to be repaired. */
+        /** The entry stays in the log as part of a faulty range, to be repaired from a peer. */
         FAULTY("a faulty range"),
 
-        /** It and all behind it is zeroed. */
+        /** The entry and everything after it are zeroed. */
         CUT("cut");
 
         private final String text;
@@ -80,12 +80,11 @@ enum Verdict {
     }
 
     /**
-     * Looks the row up.
+     * Returns the one verdict that matches the evidence.
      *
-     * @param isForced  a force that returned had covered the entry.
-     * @param isMarked  a force had begun to cover it.
-     * @param isCovered a valid snapshot holds it and what is damaged with it.
-     * @return the only one that matches.
+     * @param isForced true if a completed fsync covered the entry.
+     * @param isMarked true if a mark shows that an fsync of the entry had started.
+     * @param isCovered true if a valid snapshot covers the entry and the rest of its damaged range.
      */
     static Verdict of(final boolean isForced, final boolean isMarked, final boolean isCovered) {
         for (final Verdict verdict : values()) {
@@ -100,7 +99,7 @@ enum Verdict {
         return isSingle ? single : member;
     }
 
-    /** The row as it stands in the page. */
+    /** Formats this verdict as its row of the Markdown table in docs/formats/wal.md. */
     String row() {
         final String name = name().toLowerCase(Locale.ROOT);
         return "| " + String.join(" | ", forced.text, marked.text, covered.text, name, single.text, member.text) + " |";

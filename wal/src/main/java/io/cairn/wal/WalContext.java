@@ -8,9 +8,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
-/**
- * Settings of a {@link WriteAheadLog}: set, then {@link #conclude()} once.
- */
+/** The settings of a {@link WriteAheadLog}. Set the values, then call {@link #conclude()} once. */
 public final class WalContext {
     private static final int RECORD_BYTES_MAX_DEFAULT = 16 << 20;
 
@@ -39,10 +37,10 @@ public final class WalContext {
     private boolean concluded;
 
     /**
-     * Validates the settings.
+     * Validates the settings, fills in computed defaults, and prevents further changes.
      *
-     * @return this.
-     * @throws WalException of kind {@link WalException.Kind#USAGE} that names the setting, its value and what would be right.
+     * @throws WalException of kind {@link WalException.Kind#USAGE} if a setting is invalid. The message names the setting, its value and the valid
+     *     values.
      */
     public WalContext conclude() {
         checkOpen();
@@ -88,125 +86,74 @@ public final class WalContext {
         }
     }
 
-    /**
-     * The directory of the segments.
-     *
-     * @return the setting.
-     */
+    /** Returns the log's directory. */
     public Path dir() {
         return dir;
     }
 
-    /**
-     * Sets the directory of the segments.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the log's directory. This setting is required. */
     public WalContext dir(final Path value) {
         checkOpen();
         this.dir = value;
         return this;
     }
 
-    /**
-     * The way to the file system; by default the real one.
-     *
-     * @return the setting.
-     */
+    /** Returns the file system abstraction through which the log does all its I/O. */
     public StorageIo storageIo() {
         return storageIo;
     }
 
-    /**
-     * Sets the way to the file system, the real one unless set.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the file system abstraction through which the log does all its I/O. The default is the real file system. */
     public WalContext storageIo(final StorageIo value) {
         checkOpen();
         this.storageIo = value;
         return this;
     }
 
-    /**
-     * The length of a segment in bytes, a multiple of 4,096.
-     *
-     * @return the setting.
-     */
+    /** Returns the length of a segment in bytes. */
     public int segmentBytes() {
         return segmentBytes;
     }
 
-    /**
-     * Sets the length of a segment in bytes, a multiple of 4,096.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the length of a segment in bytes: a multiple of 4,096 from 16 KiB to 1 GiB. The default is 64 MiB. */
     public WalContext segmentBytes(final int value) {
         checkOpen();
         this.segmentBytes = value;
         return this;
     }
 
-    /**
-     * The longest payload accepted in bytes; 0 for 16 MiB, or what a segment holds if that is less.
-     *
-     * @return the setting.
-     */
+    /** Returns the maximum payload length in bytes. */
     public int recordBytesMax() {
         return recordBytesMax;
     }
 
-    /**
-     * Sets the longest payload accepted in bytes; 0 for 16 MiB, or what a segment holds if that is less.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the maximum payload length in bytes. The default, 0, selects 16 MiB or the capacity of a segment, whichever is less. */
     public WalContext recordBytesMax(final int value) {
         checkOpen();
         this.recordBytesMax = value;
         return this;
     }
 
-    /**
-     * The way the log is forced.
-     *
-     * @return the setting.
-     */
+    /** Returns the method used to write and fsync the log. */
     public ForceMethod forceMethod() {
         return forceMethod;
     }
 
-    /**
-     * Sets the way the log is forced.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the method used to write and fsync the log. The default is {@link ForceMethod#MSYNC_RANGE}. */
     public WalContext forceMethod(final ForceMethod value) {
         checkOpen();
         this.forceMethod = value;
         return this;
     }
 
-    /**
-     * The identity that a directory must carry; 0 takes what the directory says, or draws one when it is formatted.
-     *
-     * @return the setting.
-     */
+    /** Returns the cluster id that the directory must have, or 0 if any id is accepted. */
     public long clusterId() {
         return clusterId;
     }
 
     /**
-     * Sets the identity that a directory must carry; 0 takes what the directory says, or draws one when it is formatted.
-     *
-     * @param value of the setting.
-     * @return this.
+     * Sets the cluster id that an existing directory must have and that a new one gets. The default, 0, accepts any existing id and leaves a new one
+     * to {@link #newClusterId(long)}.
      */
     public WalContext clusterId(final long value) {
         checkOpen();
@@ -214,41 +161,25 @@ public final class WalContext {
         return this;
     }
 
-    /**
-     * The identity that a directory gets when it is formatted; 0 draws one. Says nothing about a directory that has one.
-     *
-     * @return the setting.
-     */
+    /** Returns the cluster id for a newly formatted directory, or 0 for a random one. */
     public long newClusterId() {
         return newClusterId;
     }
 
-    /**
-     * Sets the identity that a directory gets when it is formatted; 0 draws one. Says nothing about a directory that has one.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the cluster id for a newly formatted directory. The default, 0, selects a random one. An existing directory is not checked against it. */
     public WalContext newClusterId(final long value) {
         checkOpen();
         this.newClusterId = value;
         return this;
     }
 
-    /**
-     * The number of pages ahead of the appender that the allocator touches; 0 switches it off, and only MSYNC_RANGE gains by it.
-     *
-     * @return the setting.
-     */
+    /** Returns the number of pages that the allocator faults in ahead of the appender. */
     public int preTouchPages() {
         return preTouchPages;
     }
 
     /**
-     * Sets the number of pages ahead of the appender that the allocator touches; 0 switches it off.
-     *
-     * @param value of the setting.
-     * @return this.
+     * Sets the number of pages that the allocator faults in ahead of the appender, or 0 for none. Applies only to {@link ForceMethod#MSYNC_RANGE}.
      */
     public WalContext preTouchPages(final int value) {
         checkOpen();
@@ -256,83 +187,50 @@ public final class WalContext {
         return this;
     }
 
-    /**
-     * The number of prepared segments to keep ready.
-     *
-     * @return the setting.
-     */
+    /** Returns the number of prepared segments to keep ready. */
     public int segmentsAhead() {
         return segmentsAhead;
     }
 
-    /**
-     * Sets the number of prepared segments to keep ready.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the number of prepared segments to keep ready. */
     public WalContext segmentsAhead(final int value) {
         checkOpen();
         this.segmentsAhead = value;
         return this;
     }
 
-    /**
-     * The number of released segments to keep for reuse.
-     *
-     * @return the setting.
-     */
+    /** Returns the maximum number of compacted segments to keep for reuse. */
     public int recycledMax() {
         return recycledMax;
     }
 
-    /**
-     * Sets the number of released segments to keep for reuse.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the maximum number of compacted segments to keep for reuse. */
     public WalContext recycledMax(final int value) {
         checkOpen();
         this.recycledMax = value;
         return this;
     }
 
-    /**
-     * Bytes of log that stay, in whole segments, behind the point up to which the prefix is released.
-     *
-     * @return the setting.
-     */
+    /** Returns the number of bytes of log that compaction retains before the requested index. */
     public long trailingBytes() {
         return trailingBytes;
     }
 
-    /**
-     * Sets the bytes of log that stay behind the point up to which the prefix is released.
-     *
-     * @param value of the setting; 0 for none.
-     * @return this.
-     */
+    /** Sets the number of bytes of log that compaction retains before the requested index, rounded up to entire segments. The default is 0. */
     public WalContext trailingBytes(final long value) {
         checkOpen();
         this.trailingBytes = value;
         return this;
     }
 
-    /**
-     * The absence of peers to repair from: corruption refuses to start.
-     *
-     * @return the setting.
-     */
+    /** Returns true if the log has no peers to repair it from, so that a corrupt log is refused. */
     public boolean singleMember() {
         return singleMember;
     }
 
     /**
-     * Sets the absence of peers to repair from: corruption refuses to start.
-     *
-     * @param value of the setting.
-     * @return this.
+     * Sets whether the log belongs to a single node, which refuses to open a corrupt log. This is the default. A cluster member passes false, and
+     * then opens a damaged log in order to repair it from its peers.
      */
     public WalContext singleMember(final boolean value) {
         checkOpen();
@@ -340,42 +238,26 @@ public final class WalContext {
         return this;
     }
 
-    /**
-     * The choice that append itself drives the allocator instead of answering NOT_READY.
-     *
-     * @return the setting.
-     */
+    /** Returns true if an append prepares the next segment itself instead of returning {@link WriteAheadLog#NOT_READY}. */
     public boolean prepareInline() {
         return prepareInline;
     }
 
-    /**
-     * Sets the choice that append itself drives the allocator instead of answering NOT_READY.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets whether an append prepares the next segment itself instead of returning {@link WriteAheadLog#NOT_READY}. Off by default. */
     public WalContext prepareInline(final boolean value) {
         checkOpen();
         this.prepareInline = value;
         return this;
     }
 
-    /**
-     * The choice that the allocator, on a thread of its own, rests between slices of a segment that nobody waits for yet.
-     *
-     * @return the setting.
-     */
+    /** Returns true if the allocator throttles the preparation of segments that are not needed yet. */
     public boolean isPreparingGently() {
         return preparingGently;
     }
 
     /**
-     * Sets the choice that the allocator, on a thread of its own, rests between slices of a segment that nobody waits for yet. Off by default: who
-     * drives the allocator by hand waits for it. It also makes {@link WriteAheadLog#forceFull} write a segment in parts.
-     *
-     * @param value of the setting.
-     * @return this.
+     * Sets whether the allocator pauses between the slices of a segment that is not needed yet. Enable this only if the allocator has its own thread,
+     * because the calling thread waits out the pauses. It also makes {@link WriteAheadLog#forceFull} fsync a segment in parts. Off by default.
      */
     public WalContext preparingGently(final boolean value) {
         checkOpen();
@@ -384,7 +266,8 @@ public final class WalContext {
     }
 
     /**
-     * @return what {@link #pollingWrites} has set.
+     * Returns the value that was passed to {@link #pollingWrites}.
+     *
      * @deprecated the setting has no effect.
      */
     @Deprecated
@@ -395,8 +278,6 @@ public final class WalContext {
     /**
      * Has no effect.
      *
-     * @param value of the setting.
-     * @return this.
      * @deprecated the log no longer polls its writes.
      */
     @Deprecated
@@ -406,62 +287,38 @@ public final class WalContext {
         return this;
     }
 
-    /**
-     * The choice of a level at which entries are acknowledged before they are forced: a power loss may then take what others count on.
-     *
-     * @return the setting.
-     */
+    /** Returns true if entries are acknowledged before their fsync, so that a power loss can lose acknowledged entries. */
     public boolean acknowledgesUnforced() {
         return acknowledgesUnforced;
     }
 
-    /**
-     * Sets the choice of a level at which entries are acknowledged before they are forced.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets whether the caller acknowledges entries before their fsync, so that a power loss can lose acknowledged entries. Off by default. */
     public WalContext acknowledgesUnforced(final boolean value) {
         checkOpen();
         this.acknowledgesUnforced = value;
         return this;
     }
 
-    /**
-     * The wall clock in milliseconds, for the creation time in segment headers and for the write rate.
-     *
-     * @return the setting.
-     */
+    /** Returns the wall clock, in milliseconds, that timestamps segment headers and measures the write rate. */
     public LongSupplier epochClockMs() {
         return epochClockMs;
     }
 
-    /**
-     * Sets the wall clock in milliseconds, for the creation time in segment headers and for the write rate.
-     *
-     * @param value of the setting.
-     * @return this.
-     */
+    /** Sets the wall clock, in milliseconds, that timestamps segment headers and measures the write rate. */
     public WalContext epochClockMs(final LongSupplier value) {
         checkOpen();
         this.epochClockMs = value;
         return this;
     }
 
-    /**
-     * The highest index that a valid snapshot includes. Damage at or below it is reported and never stops a start; the log then begins behind it.
-     *
-     * @return the index, 0 for none.
-     */
+    /** Returns the last index that a valid snapshot covers, or 0 if there is no snapshot. */
     public long coveredIndex() {
         return coveredIndex;
     }
 
     /**
-     * Sets the highest index that a valid snapshot includes.
-     *
-     * @param value the index, 0 for none.
-     * @return this.
+     * Sets the last index that a valid snapshot covers, or 0 for none. Damage at or below that index is reported but does not prevent the log from
+     * opening. The log then starts after the damage.
      */
     public WalContext coveredIndex(final long value) {
         checkOpen();
@@ -470,12 +327,8 @@ public final class WalContext {
     }
 
     /**
-     * Sets the last entry that a valid snapshot includes: where the segment that holds it is lost, the log of a member can go on from it.
-     *
-     * @param index of the entry, 0 for none.
-     * @param term  of the entry.
-     * @param chain of the log there.
-     * @return this.
+     * Sets the index, term and chain checksum of the last entry that a valid snapshot covers. The index is 0 if there is no snapshot. A cluster
+     * member's log can continue from this entry even if the segment that held it is lost.
      */
     public WalContext covered(final long index, final long term, final int chain) {
         coveredIndex(index);
@@ -485,11 +338,8 @@ public final class WalContext {
     }
 
     /**
-     * Makes {@link #segmentBytes()} a maximum. Segments are then as long as the write rate needs and the volume allows, and hold at least one record
-     * of {@link #recordBytesMax()}. Off by default.
-     *
-     * @param value false for segments of one length.
-     * @return this for a fluent API.
+     * Sets whether {@link #segmentBytes()} is a maximum instead of a fixed length. Segments are then sized by the write rate and the free space, and
+     * hold at least one record of {@link #recordBytesMax()}. Off by default.
      */
     public WalContext sizingByLoad(final boolean value) {
         checkOpen();
@@ -515,7 +365,10 @@ public final class WalContext {
         }
     }
 
-    /** Whether the log keeps its evidence in an {@link EndMark}: a single node that writes each batch in order to sync it. */
+    /**
+     * Returns true if the log records its fsyncs with an {@link EndMark} instead of the mark page. This applies to a single node that writes with
+     * {@code pwrite} and acknowledges after fsync.
+     */
     boolean usesEndMarks() {
         return singleMember && !acknowledgesUnforced && forceMethod == ForceMethod.PWRITE_FDATASYNC;
     }

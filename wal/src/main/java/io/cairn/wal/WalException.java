@@ -1,59 +1,49 @@
 package io.cairn.wal;
 
-/**
- * A log that cannot be opened or go on. The message names file, offset and index where they are known, and what to do.
- */
+/** Thrown if a log cannot be opened or an operation on it fails. The message gives the file, offset and index, if known, and the remedy. */
 public final class WalException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Why.
-     */
+    /** The category of a failure. */
     public enum Kind {
-        /** A live process holds the directory. */
+        /** A running process has locked the directory. */
         LOCKED,
 
-        /** The directory belongs to another cluster, or holds something else. */
+        /** The directory belongs to another cluster, or is not a log directory. */
         FOREIGN,
 
-        /** The directory was written by a newer version. */
+        /** The directory was written in a newer format version. */
         NEWER_VERSION,
 
-        /** Acknowledged bytes are damaged. */
+        /** Data that may have been acknowledged is damaged. */
         CORRUPT,
 
-        /** A file that must be there is not. */
+        /** A required file is missing. */
         LOST,
 
         /** The disk is full. */
         NO_SPACE,
 
-        /** The device failed; the log is closed for writing until it is opened again. */
+        /** An I/O operation failed. After a failed write or fsync, the log refuses writes until it is reopened. */
         IO,
 
-        /** The caller broke a rule: an index that skips, a term that goes back, a position out of range. */
+        /** The caller misused the API, for example with a skipped index, a decreasing term or a position out of range. */
         USAGE
     }
 
     private final Kind kind;
     private final String finding;
 
-    /**
-     * A failure of the log.
-     *
-     * @param kind    why.
-     * @param message what, where, and the way out.
-     */
+    /** Creates an exception whose message states the problem, its location and the remedy. */
     public WalException(final Kind kind, final String message) {
         this(kind, message, (Throwable)null);
     }
 
     /**
-     * A failure of the log whose way out is another one where there are peers.
+     * Creates an exception with a separate remedy, so that a cluster member can report the finding with a different one.
      *
-     * @param kind    why.
-     * @param finding what, and where.
-     * @param remedy  the way out of a log that stands alone.
+     * @param finding the problem and its location.
+     * @param remedy what the operator of a single node should do.
      */
     public WalException(final Kind kind, final String finding, final String remedy) {
         super(finding + "; " + remedy);
@@ -61,33 +51,19 @@ public final class WalException extends RuntimeException {
         this.finding = finding;
     }
 
-    /**
-     * A failure of the log with its cause.
-     *
-     * @param kind    why.
-     * @param message what, where, and the way out.
-     * @param cause   may be null.
-     */
+    /** Creates an exception whose message states the problem, its location and the remedy. The cause may be null. */
     public WalException(final Kind kind, final String message, final Throwable cause) {
         super(message, cause);
         this.kind = kind;
         finding = message;
     }
 
-    /**
-     * Why.
-     *
-     * @return the kind of failure.
-     */
+    /** Returns the category of the failure. */
     public Kind kind() {
         return kind;
     }
 
-    /**
-     * What was found, and where.
-     *
-     * @return the message, without the way out where that was given apart.
-     */
+    /** Returns the problem and its location. This is the message without the remedy, if the remedy was given separately. */
     public String finding() {
         return finding;
     }

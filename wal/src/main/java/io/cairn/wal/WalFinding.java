@@ -3,12 +3,12 @@ package io.cairn.wal;
 import java.nio.file.Path;
 
 /**
- * Something in a log directory that is not as it should be.
+ * A problem found in a log directory.
  *
- * @param file   where.
- * @param offset of the first byte concerned, from the start of the file.
- * @param index  of the entry concerned, -1 where none is.
- * @param reason what is wrong, in words.
+ * @param file the affected file.
+ * @param offset the offset of the first affected byte in the file.
+ * @param index the index of the affected entry, or -1 if the problem concerns no entry.
+ * @param reason a human-readable description of the problem.
  */
 public record WalFinding(Path file, long offset, long index, String reason) {
     @Override

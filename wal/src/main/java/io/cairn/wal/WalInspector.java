@@ -11,43 +11,32 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Looks into a log directory without a lock and without changing anything: for dumps, and for what a person needs to see of a damaged log. Errors are
- * {@link io.cairn.wal.io.StorageException}. One thread.
+ * Inspects a log directory without locking or modifying it, to dump records or examine a damaged log. Not thread-safe. I/O errors are thrown as
+ * {@link io.cairn.wal.io.StorageException}.
  */
 public final class WalInspector {
     private final StorageIo storageIo;
     private final Path dir;
 
-    /**
-     * Ready to look.
-     *
-     * @param storageIo way to the file system.
-     * @param dir       of the log.
-     */
+    /** Creates an inspector for the log in {@code dir}. */
     public WalInspector(final StorageIo storageIo, final Path dir) {
         this.storageIo = storageIo;
         this.dir = dir;
     }
 
-    /**
-     * What to do with each record; return false to stop.
-     */
+    /** Receives the records of a segment from {@link WalInspector#forEachRecord}. */
     @FunctionalInterface
     public interface RecordVisitor {
         /**
-         * A record, good or bad, in the order of the file.
+         * Called for each record, valid or not, in file order.
          *
-         * @param record what the bytes say; its payload is valid during the call only.
-         * @return false to stop.
+         * @param record the record as stored. Its payload is valid only during the call.
+         * @return false to stop the iteration.
          */
         boolean onRecord(RecordSummary record);
     }
 
-    /**
-     * The segment files, in the order of their first entry; spares come last. Every record is read once.
-     *
-     * @return a summary each.
-     */
+    /** Returns a summary of each segment file: the named segments in index order, then the spares. This reads every record once. */
     public List<SegmentSummary> segments() {
         final List<SegmentSummary> summaries = new ArrayList<>();
         for (final Path path : segmentPaths(storageIo, dir)) {
@@ -58,11 +47,7 @@ public final class WalInspector {
         return summaries;
     }
 
-    /**
-     * Is there at least one segment file with a valid header?
-     *
-     * @return false where there is no log to speak of.
-     */
+    /** Returns true if the directory holds at least one segment file with a valid header. */
     public boolean isLog() {
         for (final Path path : segmentPaths(storageIo, dir)) {
             try (SegmentReader reader = new SegmentReader(storageIo, path)) {
@@ -75,11 +60,9 @@ public final class WalInspector {
     }
 
     /**
-     * Visits the records of one segment, bad ones included.
+     * Passes each record of a segment file to the visitor, including invalid records.
      *
-     * @param file    of the segment.
-     * @param visitor gets each record.
-     * @return false if the visitor stopped.
+     * @return false if the visitor stopped the iteration.
      */
     public boolean forEachRecord(final Path file, final RecordVisitor visitor) {
         try (SegmentReader reader = new SegmentReader(storageIo, file)) {
@@ -92,14 +75,7 @@ public final class WalInspector {
         }
     }
 
-    /**
-     * A range of a file in hexadecimal and text, 16 bytes a line.
-     *
-     * @param file   to read.
-     * @param offset of the first byte.
-     * @param length in bytes; less is shown at the end of the file.
-     * @return lines of text.
-     */
+    /** Formats a byte range of a file as a hex dump with 16 bytes per line. The dump is shorter than {@code length} bytes if the file ends first. */
     public String hexDump(final Path file, final long offset, final int length) {
         final byte[] bytes = new byte[length];
         final int count;

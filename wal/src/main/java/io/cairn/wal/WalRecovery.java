@@ -12,11 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the log in a directory: finishes a pending truncation or reset, chains the segments by index, term and checksum, and tells a torn tail from
- * damage by the {@link Evidence} that it collects on the way.
- * <p>
- * Each segment is read once, into a {@link SegmentScan}. The log ends at the first entry that is not intact, if its {@link Verdict} allows that.
- * Otherwise a single node refuses to open, and a member hands the same scans to {@link MemberRecovery}, which keeps the damage for repair.
+ * Recovers the log in a directory. It finishes a truncation or reset in progress, links the segments by index, term and chain checksum, and uses the
+ * {@link Evidence} that it collects to distinguish a torn tail from damage.
+ *
+ * <p>Each segment is read once, into a {@link SegmentScan}. The log ends at the first entry that is not intact, if that entry's {@link Verdict}
+ * allows it. Otherwise a single node refuses to open the log, and a cluster member passes the same scans to {@link MemberRecovery}, which keeps the
+ * damaged entries for repair.
  */
 final class WalRecovery {
     private final WalContext context;
@@ -46,9 +47,9 @@ final class WalRecovery {
     }
 
     /**
-     * Recovers the log. If that fails, no segment stays open.
+     * Recovers the log. If recovery fails, all segments are closed again.
      *
-     * @param names of the files in its directory, sorted.
+     * @param names the sorted names of the files in the log directory.
      */
     RecoveredLog run(final List<String> names) {
         names.stream().filter(SegmentNames::isActive).forEach(log.active::add);
@@ -66,7 +67,7 @@ final class WalRecovery {
         return log;
     }
 
-    /** @return false when a member has recorded a truncation or reset, which the next call carries out. */
+    /** Makes one recovery pass. Returns false if member recovery has recorded a truncation or reset, which another pass must carry out. */
     private boolean recover() {
         log.firstIndex = metadata.firstIndex();
         log.evidence = new Evidence(metadata, Math.max(context.coveredIndex(), log.firstIndex - 1));
@@ -109,14 +110,19 @@ final class WalRecovery {
     }
 
     /**
-     * A durable intent to cut voids every entry from the cut on, and says that all below it were forced. Whatever the crash left of removing them is
-     * finished here and in {@link #judge()}: (1) segments based above the cut are deleted, (2) the one that holds it is read record by record up to
-     * the entry before the cut, (3) the rest of it is zeroed and forced, (4) the caller clears the intent.
-     * <p>
-     * A crash amid (3), here or in {@link LogTruncation}, keeps any subset of the zeroed sectors: of the record at the cut nothing may be left while
-     * one behind it, a mark or the footer still stands. So none of them is asked where the cut is (a footer that reaches beyond it is void too, and
-     * its segment scanned), the scan does not look beyond, and it can run any number of times: sectors before the end of the entry before the cut are
-     * rewritten with their own bytes only. An entry below the cut that the scan cannot read is damage, for the intent says that it was forced.
+     * Starts to finish a truncation that a crash interrupted. Its durable intent voids every entry from the truncation point on, and proves that all
+     * earlier entries were fsynced. The steps are:
+     * <ol>
+     * <li>This method deletes the segments whose base index is above the truncation point.</li>
+     * <li>The segment that holds that point is scanned up to the last entry that stays.</li>
+     * <li>{@link #judge()} zeroes the rest of that segment and fsyncs it.</li>
+     * <li>The caller clears the intent.</li>
+     * </ol>
+     * Crash argument. A crash during (3), here or in {@link LogTruncation}, may persist any subset of the zeroed sectors. The first removed record
+     * may be gone while a later record, a mark or the footer survives. So only the intent determines the truncation point: the scan never reads
+     * beyond it, and a footer that reaches beyond it is ignored and its segment is scanned. The steps can be repeated any number of times, because
+     * the bytes of the entries that stay are only rewritten with the same values. An invalid entry below the truncation point is damage, because the
+     * intent proves that it was fsynced.
      */
     private void finishCut() {
         final List<String> active = log.active;
@@ -132,9 +138,9 @@ final class WalRecovery {
     }
 
     /**
-     * Chains the active segments. Damage that a valid snapshot covers is reported and left out.
+     * Links the named segments into a log. Damage that a valid snapshot covers is reported and skipped.
      *
-     * @return the first other damage before the last segment's records, or null.
+     * @return the first other damage, or null if there is none. The records of the last segment are left to {@link #judge()}.
      */
     private WalException chain() {
         final List<String> names = List.copyOf(log.active);
@@ -206,7 +212,10 @@ final class WalRecovery {
         report.finding(new WalFinding(path, offset, index, why + "; a valid snapshot covers it, so the log begins at index " + log.firstIndex));
     }
 
-    /** Appends the intact prefix of a segment. Where a snapshot covers the damage after that, the log begins after the damage instead. */
+    /**
+     * Adds the intact prefix of a segment to the log. If a snapshot covers the damage that follows the prefix, the log starts after that damage
+     * instead.
+     */
     private void append(final SegmentScan scan) {
         log.append(scan, log.evidence.cutLimit());
         FaultyRange damage = scan.lastOfFirstDamage();
@@ -221,8 +230,8 @@ final class WalRecovery {
     }
 
     /**
-     * Begun spares that continue the log were appended to and not yet named when the process stopped: they are the log's end. Several may have begun
-     * at one index: one that an earlier recovery dropped comes back when the power fails before its new name is durable.
+     * Adds the spares that continue the log to its end. They were in use but not yet named when the process stopped. Several spares may have the same
+     * base index, because one that an earlier recovery discarded reappears if the power fails before its rename is durable.
      */
     private void adoptSpares() {
         final List<SegmentScan> begun = new ArrayList<>();
@@ -262,9 +271,9 @@ final class WalRecovery {
     }
 
     /**
-     * Applies the verdict on what follows the last intact entry.
+     * Classifies whatever follows the last intact entry, and acts on the {@link Verdict}.
      *
-     * @return the damage if the log must not end there, otherwise null.
+     * @return the exception that describes the damage if the log must not end there, or else null.
      */
     private WalException judge() {
         final Evidence evidence = log.evidence;
@@ -311,7 +320,7 @@ final class WalRecovery {
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset());
     }
 
-    /** What cannot be read and holds no entry is written anew before anybody stores there. */
+    /** Overwrites the unreadable pages that hold no entries, so that later stores through the mapping do not crash the process. */
     private void replaceUnreadable() {
         for (final SegmentScan scan : log.chain) {
             final Segment segment = scan.segment();
@@ -343,7 +352,7 @@ final class WalRecovery {
             scan.intactReason() + "; " + kept));
     }
 
-    /** The copy is for inspection only, so a full disk must not prevent the start. @return false if there is no room for it. */
+    /** Saves the bytes of an undecided entry. Returns false if the disk is full: the copy is only for inspection, and must not prevent the open. */
     private boolean tryWrite(final Path aside, final FileBytes bytes, final int from, final int length) {
         if (storageIo.exists(aside)) {
             storageIo.delete(aside);

@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Verifies a log as {@link WalVerifier} does, and then says of each finding whether the next start takes it without a loss: that start is made, on a
- * scratch copy, and what verification finds no more afterwards was nothing but what a crash leaves.
- * <p>
- * What no crash can have left stays damage, though a start may mend it: anything in {@code identity} and {@code stable}, and of a log that was closed
- * in order all but its spare segments, which are recycled without a force.
+ * Verifies a log like {@link WalVerifier}, and then separates harmless crash leftovers from damage. It runs recovery on a scratch copy and verifies
+ * the result. Findings that have disappeared are leftovers, which the next open removes without losing data.
+ *
+ * <p>A finding that no crash can cause counts as damage even if recovery repairs it. That applies to anything in {@code identity} and {@code stable}.
+ * In a cleanly closed log it applies to all files except the spares, which are recycled without an fsync.
  */
 public final class WalRehearsal {
     private static final int SEGMENT_BYTES = 16 * SegmentDescriptor.PAGE_LENGTH;
@@ -23,11 +23,9 @@ public final class WalRehearsal {
     }
 
     /**
-     * Verifies a log directory that nobody has open. Changes nothing.
+     * Verifies a log directory without modifying it. If a process has the log open, all findings are reported unfiltered.
      *
-     * @param storageIo way to the file system.
-     * @param dir       of the log.
-     * @return what was read and found; {@link WalVerification#leftovers()} apart from the findings.
+     * @return the result, with harmless crash leftovers in {@link WalVerification#leftovers()} instead of the findings.
      */
     public static WalVerification verify(final StorageIo storageIo, final Path dir) {
         final WalVerification found = WalVerifier.verify(storageIo, dir);
@@ -37,7 +35,7 @@ public final class WalRehearsal {
         try (ScratchStorageIo scratch = new ScratchStorageIo(storageIo, dir)) {
             return sort(found, open(scratch, dir), WalVerifier.verify(scratch, dir));
         } catch (final WalException | StorageException refusal) {
-            // The next start refuses as well: all of it is damage.
+            // Recovery refuses to open the log, so all findings count as damage.
             return found;
         }
     }
@@ -69,7 +67,7 @@ public final class WalRehearsal {
             }
         }
         if (opening.undecidedIndex() > 0) {
-            // It may have been acknowledged, which nobody can tell.
+            // An undecided entry may have been acknowledged, so dropping it counts as damage.
             damage.addAll(opening.findings());
         }
         return new WalVerification(

@@ -3,36 +3,24 @@ package io.cairn.wal;
 import java.util.List;
 
 /**
- * What {@link WalVerifier} or {@link WalRehearsal} read and found.
+ * The result of verifying a log with {@link WalVerifier} or {@link WalRehearsal}.
  *
- * @param segmentCount how many segment files, spares included.
- * @param recordCount  how many whole records.
- * @param firstIndex   of the log, -1 where it has no entry.
- * @param lastIndex    of the log, -1 where it has no entry.
- * @param findings     everything that is not as it should be, in the order of files and offsets.
- * @param leftovers    what a crash left and the next start takes without a loss: of {@link WalRehearsal} only.
+ * @param segmentCount the number of segment files, including spares.
+ * @param recordCount the number of intact records.
+ * @param firstIndex the log's first index, or -1 if no segment is in use.
+ * @param lastIndex the log's last index, or -1 if no segment is in use.
+ * @param findings the problems found, ordered by file and offset.
+ * @param leftovers the harmless effects of a crash, which the next open removes without losing data. Only {@link WalRehearsal} reports any.
  */
 public record WalVerification(
     int segmentCount, long recordCount, long firstIndex, long lastIndex, List<WalFinding> findings, List<WalFinding> leftovers) {
-    /**
-     * Without leftovers.
-     *
-     * @param segmentCount how many segment files, spares included.
-     * @param recordCount  how many whole records.
-     * @param firstIndex   of the log, -1 where it has no entry.
-     * @param lastIndex    of the log, -1 where it has no entry.
-     * @param findings     everything that is not as it should be, in the order of files and offsets.
-     */
+    /** Creates a result without crash leftovers. */
     public WalVerification(
         final int segmentCount, final long recordCount, final long firstIndex, final long lastIndex, final List<WalFinding> findings) {
         this(segmentCount, recordCount, firstIndex, lastIndex, findings, List.of());
     }
 
-    /**
-     * Is everything as it should be?
-     *
-     * @return true if there are no findings.
-     */
+    /** Returns true if there are no findings. Crash leftovers do not count. */
     public boolean isGood() {
         return findings.isEmpty();
     }

@@ -15,10 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads every byte of a stopped log and says what is not as it should be: checksums, the chain, names, counts, and any unused or padding byte that is
- * not zero, wherever it stands. Changes nothing and takes no lock; a log that is being appended to shows its unfinished end as findings.
- * <p>
- * One thread, one verification per instance.
+ * Reads every byte of a stopped log and reports any problem: wrong checksums, breaks in the chain, wrong names or counts, and unused or padding bytes
+ * that are not zero. It takes no lock and modifies nothing. If the log is being appended to, its unfinished end appears as findings.
+ *
+ * <p>Each verification uses its own instance, on the calling thread.
  */
 public final class WalVerifier {
     private final StorageIo storageIo;
@@ -40,13 +40,7 @@ public final class WalVerifier {
         this.dir = dir;
     }
 
-    /**
-     * Verifies a log directory.
-     *
-     * @param storageIo way to the file system.
-     * @param dir       of the log.
-     * @return what was read and found.
-     */
+    /** Verifies the log in {@code dir} and returns the findings. */
     public static WalVerification verify(final StorageIo storageIo, final Path dir) {
         return new WalVerifier(storageIo, dir).run();
     }
@@ -130,7 +124,7 @@ public final class WalVerifier {
         }
     }
 
-    /** Finds the first byte of [from, to) of the page at hand that is not zero; {@code base} is where that page is in the file. */
+    /** Reports the first non-zero byte in [from, to) of the buffered page, which starts at file offset {@code base}. */
     private void unusedZero(final Path path, final long base, final int from, final int to) {
         final int at = SegmentDescriptor.firstNonZero(page.addressOffset() + from, to - from);
         if (at < to - from) {
@@ -138,7 +132,7 @@ public final class WalVerifier {
         }
     }
 
-    /** Finds the first byte of [from, to) of a segment that is not zero, or cannot be read. */
+    /** Reports the first byte in [from, to) of a segment that is non-zero or unreadable. */
     private void unusedZero(final SegmentReader reader, final int from, final int to) {
         final int at = reader.bytes().firstNonZero(from, to);
         if (at < to) {
@@ -146,7 +140,7 @@ public final class WalVerifier {
         }
     }
 
-    /** What the disk does not read is found for that reason and no other. */
+    /** Reports a finding. If the byte at {@code offset} is unreadable, the read error replaces the given reason. */
     private void find(final SegmentReader reader, final int offset, final long index, final String reason) {
         final String unread = reader.bytes().problem(offset, 1);
         find(reader.path(), offset, index, unread == null ? reason : unread);
@@ -185,7 +179,7 @@ public final class WalVerifier {
             return;
         }
         if (reader.baseIndex() > nextIndex && reader.baseIndex() <= metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET)) {
-            // Released segments are recycled in any order.
+            // A gap below the first index is harmless, because compacted segments are recycled in any order.
             firstIndex = reader.baseIndex();
         } else if (reader.baseIndex() != nextIndex) {
             find(reader.path(), 0, nextIndex, "the segment begins at index " + reader.baseIndex() + ", the one before ends before " + nextIndex);
@@ -214,7 +208,7 @@ public final class WalVerifier {
         final int findingsBefore = findings.size();
         while (reader.next()) {
             if (reader.recordProblem() != null) {
-                // A length of zero is a damaged record where a header's room is not zero, and unused bytes where that stands further on.
+                // Report a damaged record if the non-zero byte lies within the record header. If it lies further on, report that byte's own offset.
                 final int dirty = reader.bytes().firstNonZero(reader.skipEndMark(reader.offset()), reader.limit());
                 final boolean isRecord = dirty < reader.offset() + RecordDescriptor.HEADER_LENGTH;
                 find(reader.path(), isRecord ? reader.offset() : dirty, reader.expectedIndex(), reader.recordProblem());
@@ -270,9 +264,7 @@ public final class WalVerifier {
         }
     }
 
-    /**
-     * Does the log end where what is written beside it says it must?
-     */
+    /** Checks the log against its metadata: the first index, the active segment and the durable index must all be present. */
     private void verifyEnd(final List<Path> paths) {
         if (metadataSequence < 0) {
             return;

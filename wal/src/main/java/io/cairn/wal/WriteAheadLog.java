@@ -12,26 +12,26 @@ import org.agrona.UnsafeApi;
 import java.nio.file.Path;
 
 /**
- * A segmented, memory-mapped log: bytes at (index, term) are durable. No roles, no keys, no network.
- * <p>
- * Threads: one Sequencer appends and publishes; one Syncer fsyncs, truncates, compacts and writes the {@link StableStore}; the allocator's agent
- * prepares segments; any thread reads through a {@link LogCursor} and asks for positions. While a suffix is truncated or the log is reset the
- * Sequencer appends nothing. The log has no thread of its own.
- * <p>
- * Errors: the data path answers with negative numbers, everything else throws {@link WalException}. A failed fsync is final: never retried (the
- * kernel marks the pages clean), the log must be opened again.
- * <p>
- * Sources: Alagappan et al., Protocol-Aware Recovery for Consensus-Based Storage (FAST'18); Rebello et al., Can Applications Recover from fsync
- * Failures? (ATC'20); Pillai et al., All File Systems Are Not Created Equal (OSDI'14). Bytes and crash arguments: docs/formats/wal.md.
+ * A segmented, memory-mapped write-ahead log that durably stores entries by index and term. It is independent of Raft roles, keys and the network.
+ *
+ * <p>Threads: the log starts none of its own. One thread, the Sequencer, appends and publishes. One thread, the Syncer, fsyncs, truncates, compacts
+ * and writes the {@link StableStore}. The {@link SegmentAllocator} agent prepares segments. Any thread may query positions and read through a
+ * {@link LogCursor}. The Sequencer must not append during a truncation or reset.
+ *
+ * <p>Errors: {@link #append} reports backpressure and oversized payloads with negative status codes. All other failures throw {@link WalException}. A
+ * failed fsync is never retried, because the kernel marks the pages clean; the log must be reopened.
+ *
+ * <p>Sources: Alagappan et al., Protocol-Aware Recovery for Consensus-Based Storage (FAST'18); Rebello et al., Can Applications Recover from fsync
+ * Failures? (ATC'20); Pillai et al., All File Systems Are Not Created Equal (OSDI'14). The format and the crash arguments are in docs/formats/wal.md.
  */
 public final class WriteAheadLog implements AutoCloseable {
-    /** The next segment is not prepared yet: let the allocator work and try again. */
+    /** Result of {@link #append}: the next segment is not prepared yet. Let the allocator work and try again. */
     public static final long NOT_READY = -1;
 
-    /** The disk is full: appends have stopped until the log is opened again with space; reads go on. */
+    /** Result of {@link #append}: the disk is too full for another segment. Appends fail until there is space again, but reads continue. */
     public static final long NO_SPACE = -2;
 
-    /** The payload is longer than the limit. */
+    /** Result of {@link #append}: the payload is longer than {@link WalContext#recordBytesMax()}. */
     public static final long TOO_LARGE = -3;
 
     private final WalContext context;
@@ -60,8 +60,9 @@ public final class WriteAheadLog implements AutoCloseable {
     /**
      * Opens and recovers a log, or formats an empty directory.
      *
-     * @param context concluded settings.
-     * @throws WalException when the directory is locked, foreign, newer, damaged, or has lost a file; nothing was changed then that mattered.
+     * @param context the settings, on which {@link WalContext#conclude()} has been called.
+     * @throws WalException if the directory is locked, is not this cluster's log, has a newer format, is damaged or lacks a required file. A refused
+     *     open removes no entries that are still needed.
      */
     public WriteAheadLog(final WalContext context) {
         this.context = context;
@@ -107,7 +108,7 @@ public final class WriteAheadLog implements AutoCloseable {
         final SegmentDirectory directory = new SegmentDirectory(storageIo, dir, clusterId);
         final String bootId = storageIo.bootId();
         report.stopped(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.wasUnforced());
-        // Names that a killed process gave or took away may not be durable yet, and from here on they are evidence.
+        // A killed process may have left renames and deletes that are not durable yet. Fsync them, because recovery treats file names as evidence.
         storageIo.forceDirectory(dir);
         final RecoveredLog found = new WalRecovery(context, metadata, allocator, directory, report, faulty).run(storageIo.list(dir));
         final long generation = metadata.generation();
@@ -147,7 +148,8 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Before the log is called in use again: a crash between the two finds the old boot id still and draws once more.
+     * Chooses a new incarnation if acknowledged entries may be lost, or if there is none yet. This must precede marking the log as in use, so that
+     * after a crash in between, the next open still finds the old boot id and renews the incarnation again.
      */
     private void renewIfForgetful(final LogIdentity identity) {
         if (report.mayHaveForgotten() || identity.incarnation() == 0) {
@@ -156,8 +158,9 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Nothing above the floor counts as durable until it was written and forced again: after a failed force the page cache calls lost pages clean.
-     * Sealed segments are left alone, also after one that has lost its footer: their records were forced before their footers were written.
+     * Rewrites and fsyncs the recovered entries above the durable index before they count as durable, because after a failed fsync the page cache
+     * holds clean pages that never reached the disk. Sealed segments are skipped, even if an earlier segment has lost its footer, because their
+     * records were fsynced before their footers were written.
      */
     private void forceRecovered(final RecoveredLog found, final Segment tail, final int end, final long generation) {
         final long last = found.end.index();
@@ -191,76 +194,55 @@ public final class WriteAheadLog implements AutoCloseable {
         if (openedStable != null) {
             closing.step(openedStable::close);
         }
-        // What kept the log from opening is on its way to the caller; what else went wrong here would only hide it.
+        // Failures of these steps are deliberately not thrown, because they would hide the exception that made the open fail.
         closing.step(lock::close);
     }
 
-    /**
-     * Does a directory hold a log?
-     *
-     * @param storageIo way to the file system.
-     * @param dir       of the log.
-     * @return true when it has an identity.
-     */
+    /** Returns true if the directory holds a formatted log, which is the case if its identity file exists. */
     public static boolean isFormatted(final StorageIo storageIo, final Path dir) {
         return storageIo.exists(dir.resolve(LogIdentity.FILE_NAME));
     }
 
     /**
-     * The identity of the cluster that a log belongs to, without opening it.
+     * Reads the cluster id of a log without opening the log. The id is never 0.
      *
-     * @param storageIo way to the file system.
-     * @param dir       of the log.
-     * @return the id, never 0.
-     * @throws WalException when the identity is damaged, foreign or of a newer version.
+     * @throws WalException if the identity file is damaged, is not a Cairn identity, or has a newer format version.
      */
     public static long clusterIdOf(final StorageIo storageIo, final Path dir) {
         return LogIdentity.read(storageIo, dir).clusterId();
     }
 
-    /**
-     * What opening found and did.
-     *
-     * @return the report.
-     */
+    /** Returns the report of what recovery found and did when the log was opened. */
     public RecoveryReport recovery() {
         return report;
     }
 
-    /**
-     * The identity of the cluster that the directory belongs to.
-     *
-     * @return the id, never 0.
-     */
+    /** Returns the id of the cluster that the directory belongs to. It is never 0. */
     public long clusterId() {
         return clusterId;
     }
 
     /**
-     * The identity of this very directory: drawn when it was formatted, and again when it may have forgotten what was acknowledged. Whoever counts on
-     * what a directory promised looks at it.
-     *
-     * @return the id, never 0.
+     * Returns the directory's incarnation: a random id, never 0, that is chosen at formatting and replaced whenever acknowledged entries may have
+     * been lost. A member's votes and acknowledgements count for one incarnation only.
      */
     public long incarnation() {
         return incarnation;
     }
 
     /**
-     * Appends an entry; readers see it after {@link #publish()}. Sequencer.
+     * Appends an entry, which becomes visible to readers at the next {@link #publish()}. Sequencer only.
      *
-     * @param type        of the entry, 1 to 32,767, see {@link RecordDescriptor}.
-     * @param flags       16 bits, free for the type's use.
-     * @param index       the last one plus one.
-     * @param term        not lower than the last one.
-     * @param timestampMs log time.
-     * @param payloadCrc  CRC32C of the payload, computed where it entered.
-     * @param payload     buffer, on or off the heap.
-     * @param offset      of the payload in it.
-     * @param length      of the payload.
-     * @return the index, or {@link #NOT_READY}, {@link #NO_SPACE}, {@link #TOO_LARGE}.
-     * @throws WalException of kind {@link WalException.Kind#USAGE} when the index skips or the term goes back, of kind
-     *                      {@link WalException.Kind#IO} when the device refused, now or earlier: final, the log must be opened again.
+     * @param type the entry's type, from 1 to 32,767; see {@link RecordDescriptor}.
+     * @param flags 16 bits whose meaning depends on the type.
+     * @param index the entry's index, which must be the last index plus one.
+     * @param term the entry's term, which must not be lower than the last term.
+     * @param timestampMs the entry's log time in milliseconds.
+     * @param payloadCrc the CRC32C of the payload, computed when it entered the system.
+     * @param payload an on-heap or off-heap buffer that holds the payload's {@code length} bytes at {@code offset}.
+     * @return the index if the entry was appended, or else {@link #NOT_READY}, {@link #NO_SPACE} or {@link #TOO_LARGE}.
+     * @throws WalException of kind {@link WalException.Kind#USAGE} if the index is not the next one or the term decreases, or of kind
+     *     {@link WalException.Kind#IO} if a write or fsync has failed, now or earlier. The log must then be reopened.
      */
     public long append(
         final int type,
@@ -276,93 +258,61 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Makes everything appended visible to readers, with one release for the whole batch. Sequencer.
+     * Makes all appended entries visible to readers, with one release store for the entire batch. Sequencer only.
      *
-     * @throws WalException of kind {@link WalException.Kind#IO} when the device refused, now or earlier: nothing more becomes visible.
+     * @throws WalException of kind {@link WalException.Kind#IO} if a write or fsync has failed, now or earlier. No further entries become visible.
      */
     public void publish() {
         appender.publish();
     }
 
-    /**
-     * The last published entry. Any thread.
-     *
-     * @return generation and index.
-     */
+    /** Returns the position of the last published entry; see {@link #index(long)} and {@link #generation(long)}. Any thread may call this. */
     public long appendedPosition() {
         return positions.appended();
     }
 
-    /**
-     * The last entry known forced. Any thread.
-     *
-     * @return generation and index.
-     */
+    /** Returns the position of the last fsynced entry; see {@link #index(long)} and {@link #generation(long)}. Any thread may call this. */
     public long durablePosition() {
         return positions.durable();
     }
 
-    /**
-     * The index in a position.
-     *
-     * @param position generation and index.
-     * @return the index.
-     */
+    /** Extracts the entry index from a position. */
     public static long index(final long position) {
         return LogPositions.index(position);
     }
 
     /**
-     * The truncation generation in a position. A completion that carries an older one than the present says nothing about present entries.
-     *
-     * @param position generation and index.
-     * @return the generation, 0 to 32,767.
+     * Extracts the truncation generation, 0 to 32,767, from a position. A position from an older generation may refer to entries that have since been
+     * replaced, so it proves nothing about the current ones.
      */
     public static int generation(final long position) {
         return (int)LogPositions.generation(position);
     }
 
-    /**
-     * The lowest index that can be read. Any thread.
-     *
-     * @return the index; {@code lastIndex() + 1} when the log is empty.
-     */
+    /** Returns the lowest readable index, which is {@code lastIndex() + 1} if the log is empty. Any thread may call this. */
     public long firstIndex() {
         return firstIndex;
     }
 
-    /**
-     * The last published index. Any thread.
-     *
-     * @return the index, {@code firstIndex() - 1} when the log is empty.
-     */
+    /** Returns the last published index, which is {@code firstIndex() - 1} if the log is empty. Any thread may call this. */
     public long lastIndex() {
         return LogPositions.index(positions.appended());
     }
 
-    /**
-     * The term of the last appended entry, published or not. Sequencer.
-     *
-     * @return the term, 0 when there never was an entry.
-     */
+    /** Returns the term of the last appended entry, published or not, or 0 if there has never been an entry. Sequencer only. */
     public long lastTerm() {
         return appender.lastTerm();
     }
 
-    /**
-     * The chain of the last appended entry: equal logs have equal chains. Sequencer.
-     *
-     * @return the chained CRC.
-     */
+    /** Returns the chain checksum of the last appended entry. Logs with the same entries have the same checksum. Sequencer only. */
     public int lastChain() {
         return appender.chain();
     }
 
     /**
-     * The term of an entry. Any thread.
+     * Returns the term of an entry. The term of the entry just before the first segment is also known. Any thread may call this.
      *
-     * @param index of the entry, or the one just before the first segment (whose term is known).
-     * @return the term, -1 when the index is not in the log, or damaged and nothing tells its term.
+     * @return the term, or -1 if the entry is not in the log, or is damaged and its term cannot be determined.
      */
     public long termAt(final long index) {
         if (index > lastIndex()) {
@@ -384,16 +334,14 @@ public final class WriteAheadLog implements AutoCloseable {
         if (!segment.isIndexIncomplete()) {
             return segment.index().termAt(index);
         }
-        // Term starts may be missing where records were damaged when the index was built; they are back, so they can be asked.
+        // The index may lack term starts because records were damaged when it was built. This record is intact now, so read its term directly.
         final int offset = segment.offsetOf(index, faulty);
         return offset < 0 ? -1 : UnsafeApi.getLong(segment.address() + offset + RecordDescriptor.TERM_OFFSET);
     }
 
     /**
-     * The lowest index, from the one just before the first segment on, from which all entries up to an index have the same term. Any thread.
-     *
-     * @param index of an entry whose term is known.
-     * @return the index.
+     * Returns the first index that has the same term as the given entry, whose term must be known. The search goes back no further than the entry
+     * just before the first segment. Any thread may call this.
      */
     public long termStart(final long index) {
         final long term = termAt(index);
@@ -413,12 +361,7 @@ public final class WriteAheadLog implements AutoCloseable {
         return start;
     }
 
-    /**
-     * The newest configuration entry at or below an index. Any thread.
-     *
-     * @param index to look back from.
-     * @return its index, -1 when the log holds none.
-     */
+    /** Returns the index of the last configuration entry at or below {@code index}, or -1 if the log has none. Any thread may call this. */
     public long configurationAtOrBelow(final long index) {
         long found = faulty.configurationAtOrBelow(Math.min(index, lastIndex()));
         for (Segment segment = first; segment != null && segment.baseIndex() <= index; segment = segment.next()) {
@@ -427,7 +370,7 @@ public final class WriteAheadLog implements AutoCloseable {
         return found < firstIndex ? -1 : found;
     }
 
-    /** The segment that holds an index, null when it is behind the released prefix. Any thread. */
+    /** Returns the segment that holds an index, or null if that entry has been compacted. Any thread may call this. */
     Segment segmentOf(final long index) {
         Segment segment = first;
         if (index < segment.baseIndex() || index < firstIndex) {
@@ -440,10 +383,10 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Forces everything published and not yet durable as one group. Syncer.
+     * Fsyncs all published entries that are not yet durable, as one group commit. Syncer only.
      *
-     * @return how many entries became durable, 0 when idle.
-     * @throws WalException of kind {@link WalException.Kind#IO} when the device refused: final, the log must be opened again.
+     * @return the number of entries that became durable.
+     * @throws WalException of kind {@link WalException.Kind#IO} if a write or fsync fails. The log must then be reopened.
      */
     public int force() {
         return forcer.force(false);
@@ -451,20 +394,28 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /**
      * Fsyncs and seals full segments, which every durability level needs. With {@link WalContext#preparingGently} it also fsyncs the last segment
-     * whenever a mebibyte has been appended. Syncer.
+     * whenever a mebibyte has been appended. Syncer only.
      *
-     * @return how many entries became durable, 0 when idle.
+     * @return the number of entries that became durable.
      */
     public int forceFull() {
         return forcer.force(true);
     }
 
-    /** Ends the last segment early if the allocator asks for that, and then returns true: {@link #sealShortened} is due. Counts as an append. */
+    /**
+     * Ends the last segment early if the allocator wants to reclaim its space. The threading rules of {@link #append} apply.
+     *
+     * @return true if the segment was ended, in which case the Syncer must call {@link #sealShortened}.
+     */
     public boolean rollIfOversized() {
         return appender.rollEarly();
     }
 
-    /** Seals the segment that {@link #rollIfOversized} has ended, if any, and repeats the last release. Returns the work done. Syncer. */
+    /**
+     * Seals the segment that {@link #rollIfOversized} has ended, if any, and then compacts the log below the given index again. Syncer only.
+     *
+     * @return 1 if a segment was sealed, or else 0.
+     */
     public int sealShortened(final long releasedBelowIndex) {
         if (!appender.hasRolledEarly()) {
             return 0;
@@ -476,16 +427,19 @@ public final class WriteAheadLog implements AutoCloseable {
         return 1;
     }
 
-    /** The lowest index after the current entry of any cursor; the largest long if none holds a segment. Any thread. */
+    /**
+     * Returns the lowest index that any cursor will read next, counting only cursors that have a segment pinned, or {@code Long.MAX_VALUE} if none
+     * has. Any thread may call this.
+     */
     public long firstUnreadIndex() {
         return cursors.firstUnreadIndex();
     }
 
     /**
-     * Removes the entries from an index on, durably: once this returns they never come back. Syncer; the Sequencer appends nothing meanwhile, and no
-     * cursor stands at or above the index.
+     * Durably removes the entries from an index on. Once this returns, they never reappear, even after a crash. Syncer only. The Sequencer must not
+     * append during the call, and no cursor may be positioned at or above the index.
      *
-     * @param fromIndex the first entry to go; one past the last removes nothing.
+     * @param fromIndex the first index to remove. Passing {@code lastIndex() + 1} removes nothing.
      */
     public void truncateSuffix(final long fromIndex) {
         final long last = lastIndex();
@@ -506,18 +460,19 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Lets the entries below an index go, in whole segments, never one that is not durable. The allocator recycles them. Syncer.
+     * Compacts the log by removing entire segments whose entries are all durable and below an index. The allocator recycles them. Syncer only.
      *
-     * @param belowIndex the lowest index that must stay.
+     * @param belowIndex the lowest index that must be kept.
      */
     public void releasePrefix(final long belowIndex) {
         release(belowIndex, false);
     }
 
     /**
-     * As {@link #releasePrefix}, to have room on a full disk: a single segment, whatever {@link WalContext#trailingBytes()} says. Syncer.
+     * Compacts the log to free space on a full disk. Unlike {@link #releasePrefix}, this removes at most one segment and ignores
+     * {@link WalContext#trailingBytes()}. Syncer only.
      *
-     * @param belowIndex the lowest index that must stay.
+     * @param belowIndex the lowest index that must be kept.
      */
     public void relievePrefix(final long belowIndex) {
         release(belowIndex, true);
@@ -536,11 +491,8 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Discards the whole log after an installed snapshot: the next entry is {@code index + 1}. Syncer; the Sequencer appends nothing meanwhile.
-     *
-     * @param index the last entry that the snapshot includes.
-     * @param term  of that entry.
-     * @param chain of that entry.
+     * Discards the entire log after a snapshot has been installed. The arguments are the index, term and chain checksum of the snapshot's last entry,
+     * and the next entry is {@code index + 1}. Syncer only. The Sequencer must not append during the call.
      */
     public void reset(final long index, final long term, final int chain) {
         final Segment fresh = truncation.reset(first, index, term, chain);
@@ -549,7 +501,7 @@ public final class WriteAheadLog implements AutoCloseable {
         faulty.removeFrom(0);
     }
 
-    /** Does this log have peers to repair from? */
+    /** Returns true if the log belongs to a cluster member, which can repair damaged entries from its peers. */
     boolean isMember() {
         return !context.singleMember();
     }
@@ -558,59 +510,39 @@ public final class WriteAheadLog implements AutoCloseable {
         return faulty;
     }
 
-    /**
-     * What is damaged in the log of a member, and the way to put it back.
-     *
-     * @return always the same one.
-     */
+    /** Returns the component that lists and repairs the damaged entries of a cluster member's log. */
     public LogRepair repairs() {
         return repair;
     }
 
-    /**
-     * The agent that prepares segments.
-     *
-     * @return always the same one.
-     */
+    /** Returns the agent that prepares and recycles this log's segments. */
     public SegmentAllocator allocator() {
         return allocator;
     }
 
-    /** The disk time that background work shares beside this log. Any thread. */
+    /** Returns the budget of disk time that background I/O shares, so that it does not delay this log's fsyncs. Any thread may call this. */
     public IoBudget ioBudget() {
         return allocator.budget();
     }
 
-    /** Wakes a Syncer that syncs by the clock when entries are published. */
+    /** Returns the alarm with which a Syncer that fsyncs at intervals can park until entries are published. */
     public AppendAlarm syncerAlarm() {
         return appender.syncerAlarm();
     }
 
-    /**
-     * A new cursor that stands before the first entry; close it when done. Any thread.
-     *
-     * @return the cursor.
-     */
+    /** Creates a cursor positioned before the first entry. The caller must close it. Any thread may call this. */
     public LogCursor newCursor() {
         final LogCursor cursor = new LogCursor(this, cursors, positions);
         cursors.add(cursor);
         return cursor;
     }
 
-    /**
-     * Term and vote.
-     *
-     * @return always the same store.
-     */
+    /** Returns the store for Raft's hard state, the term and vote. */
     public StableStore stableStore() {
         return stableStore;
     }
 
-    /**
-     * What the log occupies: the segments that hold entries, spares not counted. Any thread.
-     *
-     * @return in bytes.
-     */
+    /** Returns the total size in bytes of the segments in use, excluding spares. Any thread may call this. */
     public long sizeBytes() {
         long bytes = 0;
         for (Segment segment = first; segment != null; segment = segment.next()) {
@@ -619,17 +551,12 @@ public final class WriteAheadLog implements AutoCloseable {
         return bytes;
     }
 
-    /** The bytes of all files of the log: segments with entries, spares, those in preparation, and the small files. Any thread. */
+    /** Returns the total size in bytes of all the log's files, including spares and segments in preparation. Any thread may call this. */
     public long diskBytes() {
         return allocator.diskBytes();
     }
 
-    /**
-     * The size of the segments that lie entirely before an entry. Any thread.
-     *
-     * @param index of the entry.
-     * @return in bytes.
-     */
+    /** Returns the total size in bytes of the segments that lie entirely before the given index. Any thread may call this. */
     public long sizeBytesBefore(final long index) {
         return sizeBytesBefore(first, index);
     }
@@ -645,11 +572,10 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Where the log must begin to keep some bytes before an entry, in whole segments. Any thread.
+     * Computes how far the log can be compacted while keeping at least {@code bytes} bytes of segments before the one that holds {@code index}. Any
+     * thread may call this.
      *
-     * @param index of the entry.
-     * @param bytes to keep before the segment that holds it.
-     * @return the first index of a segment; 0 if all segments are needed.
+     * @return the base index of the first segment to keep, or 0 if all segments are needed.
      */
     public long firstIndexKeeping(final long index, final long bytes) {
         Segment segment = first;
@@ -664,8 +590,8 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Publishes and forces what was appended, raises the floor to the end, recycles nothing, gives the directory back. Every thread must have let go
-     * of the log; cursors that are open must not be used again. After a failed force or write it only lets go.
+     * Publishes and fsyncs all appended entries, records a clean close with the last index as the durable index, and unlocks the directory. After a
+     * failed write or fsync it only releases resources. No other thread may still be using the log, and open cursors must not be used again.
      */
     @Override
     public void close() {
