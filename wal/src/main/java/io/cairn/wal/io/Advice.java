@@ -1,27 +1,25 @@
 package io.cairn.wal.io;
 
-/**
- * What the kernel is told about the coming use of a {@link MappedRegion}. Advice is a hint: an implementation that cannot give it ignores it.
- */
+/** A hint to the kernel, as for {@code madvise}, about how a {@link MappedRegion} will be used. An implementation may ignore it. */
 public enum Advice {
-    /** No special treatment. */
+    /** Restores the kernel's default read-ahead behaviour. */
     NORMAL,
 
-    /** Pages are wanted one at a time: no read-ahead, no large folios. */
+    /** Pages will be accessed in random order, so the kernel should not read ahead or use large folios. */
     RANDOM,
 
-    /** Pages are wanted in order: read far ahead. */
+    /** Pages will be accessed sequentially, so the kernel should read ahead aggressively. */
     SEQUENTIAL,
 
-    /** The pages will be wanted soon. */
+    /** The pages will be accessed soon, so the kernel should start reading them. */
     WILL_NEED,
 
-    /** The pages will not be wanted soon: lets go of them in the mapping, not in the file. What was stored stays and reads as before. */
+    /** Drops the pages from the process's page table. For a shared file mapping, the file keeps all stored data and later reads see it. */
     DONT_NEED,
 
-    /** Back the region with huge pages where the kernel can. */
+    /** Asks the kernel to back the region with transparent huge pages. */
     HUGE_PAGE,
 
-    /** Make no more huge pages in the region. */
+    /** Asks the kernel not to create any more huge pages in the region. */
     NO_HUGE_PAGE
 }

@@ -11,8 +11,8 @@ import java.nio.charset.Charset;
 import java.nio.file.Path;
 
 /**
- * A few functions of the C library of 64-bit Linux, called through jffi. A binding by interface, as JNR makes it, generates code at run time and
- * adds about 150 ms to every start. Results are those of the C functions. Any thread.
+ * Calls a few functions of the 64-bit Linux C library directly through jffi. JNR's interface bindings would generate code at run time and add about
+ * 150 ms to every start. The methods return the results of the C functions. Thread-safe.
  */
 final class CLibrary {
     private final Invoker invoker = Invoker.getInstance();
@@ -27,7 +27,11 @@ final class CLibrary {
     private final Function fadvise = function("posix_fadvise", Type.SINT, Type.SINT, Type.SINT64, Type.SINT64, Type.SINT);
     private final Function strerror = function("strerror", Type.POINTER, Type.SINT);
 
-    /** @throws LinkageError where native code cannot be loaded, or a function is missing. */
+    /**
+     * Looks up the C functions.
+     *
+     * @throws LinkageError if native code cannot be loaded or a function is missing.
+     */
     CLibrary() {
     }
 

@@ -13,11 +13,15 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A shared mapping of a file, made by its channel. The JDK widens it to the kernel's pages, so a range inside it can be widened to them too.
+ * A shared file mapping created by a {@link FileChannel}. The JDK extends the mapping to page boundaries, so any range inside it can safely be
+ * rounded out to page boundaries too.
  */
 final class ChannelMappedRegion implements MappedRegion {
     private static final SystemPages PAGES = SystemPages.CURRENT;
-    /** The kernel silently cuts one call to read ahead down to the device's window, which is 128 KiB by default and not less in practice. */
+    /**
+     * The length of one read-ahead request. The kernel silently caps each request at the device's read-ahead window, which is 128 KiB by default and
+     * in practice never less.
+     */
     private static final int READ_AHEAD_LENGTH = 128 << 10;
 
     private static volatile boolean isUnmapLinked;
@@ -33,7 +37,8 @@ final class ChannelMappedRegion implements MappedRegion {
         this.channel = channel;
         try {
             if (!isUnmapLinked) {
-                // The JVM allocates for its first unmap, and the JDK exits the process if an unmap fails. So do it before the heap can be full.
+                // Unmap once now, before the heap can be full. The JVM allocates during its first unmap, and the JDK exits the process if an unmap
+                // fails.
                 BufferUtil.free(channel.map(FileChannel.MapMode.READ_ONLY, position, lengthBytes));
                 isUnmapLinked = true;
             }
@@ -64,7 +69,7 @@ final class ChannelMappedRegion implements MappedRegion {
         }
     }
 
-    /** Hands what was stored to the file, before the file is synced. Does nothing once the region is unmapped. */
+    /** Flushes stores made through the mapping to the file, so that the following fsync covers them. Does nothing after the region is unmapped. */
     synchronized void flush() {
         try {
             if (!closed.get()) {

@@ -13,11 +13,15 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * A file behind a {@link FileChannel}. Direct buffers are read and written in place; raw memory without a byte buffer goes through a scratch buffer.
+ * A {@link StorageFile} backed by a {@link FileChannel}. Direct buffers are read and written in place. Raw memory that has no {@code ByteBuffer} is
+ * copied through a scratch buffer.
  */
 final class ChannelStorageFile implements StorageFile {
     private static final int SCRATCH_LENGTH = 256 * 1024;
-    /** The JDK copies an array through a direct buffer of the same length, which the thread then keeps. */
+    /**
+     * Heap arrays are transferred in chunks of this length, because the JDK copies each through an equally long direct buffer that the thread
+     * retains.
+     */
     private static final int HEAP_PIECE_LENGTH = 64 << 10;
     private static final int PAGE_LENGTH = 4096;
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(128 << 10).asReadOnlyBuffer();
@@ -27,7 +31,7 @@ final class ChannelStorageFile implements StorageFile {
     private final Path path;
     private final FileChannel channel;
     private final boolean writable;
-    /** Writable regions, on a system whose fsync leaves them out; otherwise empty. */
+    /** The writable regions that must be flushed before an fsync. Empty on systems where an fsync covers mapped stores. */
     private final List<ChannelMappedRegion> unsyncedRegions = new CopyOnWriteArrayList<>();
     private ByteBuffer lastSource;
     private ByteBuffer lastView;
@@ -180,9 +184,7 @@ final class ChannelStorageFile implements StorageFile {
         }
     }
 
-    /**
-     * A byte buffer over the same bytes, the last one kept so that a steady writer allocates nothing; null for raw memory.
-     */
+    /** Returns a {@code ByteBuffer} view of a range, or null for raw memory. The last view is cached, so reusing a buffer allocates nothing. */
     private ByteBuffer view(final DirectBuffer buffer, final int offset, final int length) {
         final ByteBuffer source = buffer.byteBuffer();
         if (source == null) {
@@ -222,11 +224,11 @@ final class ChannelStorageFile implements StorageFile {
         }
         final long usable = FileRefusal.usableBytes(path);
         if (usable < lengthBytes - size()) {
-            // Writing would only take what room there is from everybody else, to find out the same.
+            // Fail now. Writing zeros would fail too, after taking the remaining space from other writers.
             throw new StorageException(
                 StorageException.Kind.NO_SPACE, path, lengthBytes + " bytes cannot be allocated: the disk has room for " + usable);
         }
-        // The system call is missing or refused: writing finds out why, and does the work where it can. Bytes that are there stay.
+        // Fallocate is unavailable or failed, so extend the file with zeros. That either succeeds or reports the real error. Existing bytes are kept.
         final UnsafeBuffer zeros = new UnsafeBuffer(ByteBuffer.allocateDirect(PAGE_LENGTH));
         long position = size();
         while (position < lengthBytes) {

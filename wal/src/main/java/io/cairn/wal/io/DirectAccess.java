@@ -9,7 +9,9 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Reads and writes a file with {@code O_DIRECT}, through a second descriptor. An fsync of the first descriptor covers the writes. One thread. */
+/**
+ * Reads and writes a file with {@code O_DIRECT} through a second descriptor. An fsync of the first descriptor covers these writes. Not thread-safe.
+ */
 final class DirectAccess {
     private static final int ALIGNMENT = 4096;
 
@@ -24,18 +26,18 @@ final class DirectAccess {
     }
 
     /**
-     * Fills a buffer from its position to its limit.
+     * Tries to fill a buffer from its position to its limit with direct I/O.
      *
-     * @return false if the caller has to read all of it through the page cache, which also reports a short file or a failing disk.
+     * @return false if the caller must read the entire range through the page cache instead. That read reports a short file or a disk error.
      */
     boolean tryRead(final long position, final ByteBuffer dst) {
         return tryTransfer(position, dst, false);
     }
 
     /**
-     * Writes a buffer from its position to its limit.
+     * Tries to write a buffer from its position to its limit with direct I/O.
      *
-     * @return false if the caller has to write all of it through the page cache, which also reports a full or failing disk.
+     * @return false if the caller must write the entire range through the page cache instead. That write reports a full disk or a disk error.
      */
     boolean tryWrite(final long position, final ByteBuffer src) {
         return tryTransfer(position, src, true);
@@ -58,7 +60,7 @@ final class DirectAccess {
         }
     }
 
-    /** By reflection, because a runtime may lack the module {@code jdk.unsupported}. */
+    /** Looks up the {@code DIRECT} open option by reflection, because the runtime may lack the module {@code jdk.unsupported}. */
     static OpenOption directOption() throws ReflectiveOperationException {
         return (OpenOption)Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
     }

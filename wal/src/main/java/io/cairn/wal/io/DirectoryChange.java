@@ -4,9 +4,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/**
- * One change of directory entries that the disk may not hold yet: an entry removed, an entry set, or both at once (a rename). Atomic.
- */
+/** An atomic change to a simulated directory that may not be durable yet. It removes an entry, adds one, or does both for a rename. */
 final class DirectoryChange {
     private final SimulatedInode fromDirectory;
     private final String fromName;
@@ -52,7 +50,7 @@ final class DirectoryChange {
         return fromDirectory == directory || toDirectory == directory;
     }
 
-    /** A file system keeps changes of one name and of one file in order. */
+    /** Returns true if this change cannot reach the disk before the earlier one. File systems keep changes to the same name or file in order. */
     boolean dependsOn(final DirectoryChange earlier) {
         return inode == earlier.inode ||
             replaced != null && replaced == earlier.inode ||

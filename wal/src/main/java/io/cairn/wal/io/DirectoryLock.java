@@ -1,12 +1,8 @@
 package io.cairn.wal.io;
 
-/**
- * An exclusive claim of one process on one directory, held until {@link #close()} or the end of the process.
- */
+/** An exclusive lock on a directory, held until {@link #close()} or the end of the process. */
 public interface DirectoryLock extends AutoCloseable {
-    /**
-     * Gives the directory back. Closing twice is harmless.
-     */
+    /** Releases the lock. Closing again has no effect. */
     @Override
     void close();
 }

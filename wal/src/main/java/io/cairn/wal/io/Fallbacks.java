@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The places where this process runs on a slower or more limited substitute, because native code or a kernel feature is missing. The lower modules
- * do not log, so they record each fallback here, once, and the engine reports it. Any thread.
+ * Records where this process uses a slower or more limited substitute because native code or a kernel feature is missing. The lower modules do not
+ * log, so they record each fallback here once, and the engine reports it. Thread-safe.
  */
 public final class Fallbacks {
     /** The name of the fallback that is taken when native code cannot be loaded. */
@@ -14,10 +14,10 @@ public final class Fallbacks {
     private static volatile List<Fallback> taken = List.of();
 
     /**
-     * One fallback.
+     * One fallback that the process has taken.
      *
-     * @param name    stable identifier.
-     * @param message one line: cause, consequence and remedy.
+     * @param name a stable identifier for the fallback.
+     * @param message one line that gives the cause, the consequence and the remedy.
      */
     public record Fallback(String name, String message) {
     }
@@ -26,19 +26,18 @@ public final class Fallbacks {
     }
 
     /**
-     * The fallbacks taken so far. Allocates nothing, so it can be polled.
-     *
-     * @return an immutable list, oldest first; each later result starts with this one.
+     * Returns an immutable list of the fallbacks taken so far, oldest first. Later results only add to its end. This call allocates nothing, so it
+     * can be polled.
      */
     public static List<Fallback> taken() {
         return taken;
     }
 
     /**
-     * Records a fallback, unless one of that name is recorded already.
+     * Records a fallback, unless one with that name has already been recorded.
      *
-     * @param name    stable identifier.
-     * @param message one line: cause, consequence and remedy.
+     * @param name a stable identifier for the fallback.
+     * @param message one line that gives the cause, the consequence and the remedy.
      */
     public static synchronized void report(final String name, final String message) {
         for (final Fallback fallback : taken) {

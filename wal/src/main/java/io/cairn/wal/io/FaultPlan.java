@@ -7,16 +7,14 @@ import java.nio.file.Path;
  */
 @FunctionalInterface
 public interface FaultPlan {
-    /** Nothing fails. */
+    /** A plan that injects no failures. */
     FaultPlan NONE = (number, operation, path) -> null;
 
     /**
-     * Asked before each operation.
+     * Called before each operation to decide whether it fails.
      *
-     * @param number    how many changing operations came before.
-     * @param operation that is asked for.
-     * @param path      it is asked of.
-     * @return the kind of failure, {@link StorageException.Kind#IO} or {@link StorageException.Kind#NO_SPACE}, or null to let it go on.
+     * @param number the number of mutating operations that preceded this one.
+     * @return {@link StorageException.Kind#IO} or {@link StorageException.Kind#NO_SPACE} to fail the operation, or null to let it proceed.
      */
     StorageException.Kind decide(long number, SimulatedOperation operation, Path path);
 }

@@ -14,10 +14,10 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * Why the system refused an operation on a file: the kind that a caller acts on, and a sentence for a person.
- * <p>
- * The JDK hands on the system's text and not its number, and that text is in the language of the process. So it is compared with what the system says
- * of a number in the same language, and where that cannot be had the file system is asked for its room, now.
+ * Translates an {@link IOException} into a {@link StorageException} with a kind that callers can act on and a message for operators.
+ *
+ * <p>The JDK reports the system's localised error text, not the errno. This class therefore compares that text with the result of {@code strerror} in
+ * the same locale. If the text is inconclusive, it checks the file system's free space to detect a full disk.
  */
 public final class FileRefusal {
     private static final long ROOM_MIN = 64 << 10;
@@ -26,12 +26,9 @@ public final class FileRefusal {
     }
 
     /**
-     * The failure of one operation.
+     * Returns the exception to throw for a failed file operation.
      *
-     * @param path  it was tried on.
-     * @param what  was tried.
-     * @param cause as the JDK threw it.
-     * @return to be thrown.
+     * @param what the start of the message, which says what operation failed.
      */
     public static StorageException of(final Path path, final String what, final IOException cause) {
         return of(path, what, cause, 0);
@@ -84,11 +81,8 @@ public final class FileRefusal {
     }
 
     /**
-     * Why, for a person, without the path that the operation was tried on.
-     *
-     * @param path  it was tried on.
-     * @param cause as the JDK threw it.
-     * @return what the system said; of a missing right, which one, and whose the file is.
+     * Describes the cause of a failed file operation for an operator. This is normally the system's error text without the path. If access was
+     * denied, it names the missing permission and the file's owner.
      */
     public static String reason(final Path path, final IOException cause) {
         if (cause instanceof NoSuchFileException) {
@@ -110,9 +104,7 @@ public final class FileRefusal {
         return text == null ? cause.getClass().getSimpleName() : text;
     }
 
-    /**
-     * The first thing on the way to a file that this process may not do.
-     */
+    /** Describes the first permission that this process lacks along the path to a file. */
     private static String missingRight(final Path path) {
         for (int i = 0; i < path.getNameCount(); i++) {
             final Path directory = i == 0 ? path.getRoot() : path.getRoot().resolve(path.subpath(0, i));

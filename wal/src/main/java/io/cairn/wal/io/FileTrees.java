@@ -8,16 +8,15 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 
-/** Operations on a directory and everything below it, on the real file system. */
+/** Recursive operations on directory trees in the real file system. */
 public final class FileTrees {
     private FileTrees() {
     }
 
     /**
-     * Deletes a file or a directory tree, if it exists. Symbolic links are deleted and not followed. Nothing is synced.
+     * Deletes a file or a directory tree, if it exists. Symbolic links are deleted, not followed. Nothing is fsynced.
      *
-     * @param root of the tree.
-     * @throws IOException if something cannot be listed or deleted.
+     * @throws IOException if a directory cannot be listed or a file cannot be deleted.
      */
     public static void delete(final Path root) throws IOException {
         if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {

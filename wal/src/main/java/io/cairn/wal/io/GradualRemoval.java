@@ -10,15 +10,15 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Deletes large files so that forces of the log on the same device do not wait for it. Where a file system discards what it frees, deleting a
- * gibibyte holds up every force for some hundred milliseconds. Here the name goes at once, and the blocks go a mebibyte at a time.
+ * Deletes large files gradually, so that log fsyncs on the same device do not stall. On a file system that discards freed blocks, deleting a gibibyte
+ * blocks every fsync for a few hundred milliseconds. This class unlinks the file at once, keeps it open, and frees its blocks a mebibyte at a time.
  *
- * <p>Nobody sees a file shrink: one that has another name is left alone, and one that somebody has open waits until it is closed. Where room is
- * short, all blocks go at once.
+ * <p>No reader ever sees a file shrink. A file with another hard link is not truncated, and one that is open elsewhere is truncated only after it has
+ * been closed. If disk space is low, all blocks are freed at once.
  *
- * <p>Crash: as for a plain delete. The file has no name any more, and the system frees what is left of it.
+ * <p>A crash has the same effect as after a plain delete: the file is already unlinked, and the system frees its remaining blocks.
  *
- * <p>One thread at a time, which may block on the device.
+ * <p>Not thread-safe. Calls may block on the device.
  */
 public final class GradualRemoval implements AutoCloseable {
     private static final long PIECE_BYTES = 1 << 20;
@@ -26,14 +26,14 @@ public final class GradualRemoval implements AutoCloseable {
     private static final long PIECE_NS = 3_000_000L;
     private static final long LOOK_NS = 100_000_000L;
     private static final int FILES_MAX = 128;
-    /** Blocks are held back only while the disk has this much free, and {@link #ROOM_FACTOR} times what is held back. */
+    /** Freeing is deferred only while the disk has this many bytes free, plus {@link #ROOM_FACTOR} times the deferred bytes. */
     private static final long ROOM_BYTES_MIN = 1L << 30;
     private static final int ROOM_FACTOR = 4;
-    /** Those on a device of this machine. An overlay would copy a file of its image in order to open it for writing. */
+    /** The local file systems on which deletion is gradual. Overlayfs is excluded, because opening an image's file for writing would copy it. */
     private static final Set<String> FILE_SYSTEMS = Set.of("ext3", "ext4", "xfs", "btrfs", "f2fs");
 
     private final StorageIo io;
-    /** Null where the files are not real ones. */
+    /** The directory whose free space is checked, or null if {@code io} is not the real file system. */
     private final File dir;
     private final Deque<NamelessFile> files = new ArrayDeque<>();
     private long heldBytes;
@@ -42,10 +42,10 @@ public final class GradualRemoval implements AutoCloseable {
     private boolean isHurried;
 
     /**
-     * Nothing is held yet.
+     * Creates an instance with no pending deletions.
      *
-     * @param io  that deletes. With another one than the real file system, files are simply deleted.
-     * @param dir that the files are in or below.
+     * @param io the file system. Unless it is the real one, files are deleted in one step.
+     * @param dir a directory that contains the files to delete, directly or in subdirectories.
      */
     public GradualRemoval(final StorageIo io, final Path dir) {
         this.io = io;
@@ -53,14 +53,12 @@ public final class GradualRemoval implements AutoCloseable {
     }
 
     /**
-     * As {@link StorageIo#delete}.
-     *
-     * @param path of a file or an empty directory.
+     * Deletes a file or an empty directory like {@link StorageIo#delete}, but leaves the blocks of a large file for {@link #doWork(long)} to free.
      */
     public void delete(final Path path) {
         final NamelessFile file = dir != null && files.size() < FILES_MAX ? hold(path) : null;
         if (file != null) {
-            // Where the name stays, the file is let go as one that has a name.
+            // If the delete below fails, the file still has a link, so it is later closed without being truncated.
             files.add(file);
             heldBytes += file.lengthBytes();
         }
@@ -83,10 +81,10 @@ public final class GradualRemoval implements AutoCloseable {
     }
 
     /**
-     * Frees the next piece, if it is time for it.
+     * Frees the next chunk of a deleted file if the pause since the previous one has elapsed.
      *
-     * @param nowNs monotonic time.
-     * @return amount of work done.
+     * @param nowNs the current time of a monotonic clock.
+     * @return 1 if anything was freed or closed, or else 0.
      */
     public int doWork(final long nowNs) {
         if (files.isEmpty() || pauseNs > 0 && nowNs - workedNs < pauseNs) {
@@ -100,7 +98,7 @@ public final class GradualRemoval implements AutoCloseable {
         isHurried = false;
         workedNs = nowNs;
         pauseNs = LOOK_NS;
-        // A file that somebody reads does not hold up the others.
+        // Skip files that are still open elsewhere, so that they do not delay the others.
         for (int i = files.size(); i > 0; i--) {
             final NamelessFile file = files.poll();
             final NamelessFile.Sharing sharing = file.sharing();
@@ -124,13 +122,7 @@ public final class GradualRemoval implements AutoCloseable {
         }
     }
 
-    /**
-     * As {@link #doWork(long)}, beside a log.
-     *
-     * @param nowNs  monotonic time.
-     * @param budget that the piece is charged to.
-     * @return amount of work done.
-     */
+    /** Works like {@link #doWork(long)}, but charges the time to a log's I/O budget and pauses at least as long as the budget requires. */
     public int doWork(final long nowNs, final IoBudget budget) {
         if (files.isEmpty()) {
             return 0;
@@ -144,7 +136,7 @@ public final class GradualRemoval implements AutoCloseable {
         return work;
     }
 
-    /** Skips the pause before the next piece and makes it larger, for a caller that fills the disk faster than it would be freed otherwise. */
+    /** Skips the pause before the next chunk and makes that chunk larger. Use this if the disk fills faster than it is being freed. */
     public void hurry() {
         isHurried = !files.isEmpty();
         if (pauseNs != LOOK_NS) {
@@ -152,7 +144,10 @@ public final class GradualRemoval implements AutoCloseable {
         }
     }
 
-    /** Frees all that nobody reads, piece by piece, before it returns. An interrupt ends the pauses, and is kept. */
+    /**
+     * Frees all deleted files that are not open elsewhere, chunk by chunk, and then closes the rest. An interrupt frees everything at once, and the
+     * thread's interrupt status is preserved.
+     */
     public void finish() {
         int passedOver = 0;
         while (passedOver < files.size() && !Thread.currentThread().isInterrupted()) {
@@ -163,21 +158,17 @@ public final class GradualRemoval implements AutoCloseable {
         close();
     }
 
-    /**
-     * What is deleted and not free yet.
-     *
-     * @return bytes.
-     */
+    /** Returns the number of bytes in deleted files whose blocks have not been freed yet. */
     public long heldBytes() {
         return heldBytes;
     }
 
-    /** Whether the next piece is due soon: something is held, and it is not waiting for a reader. */
+    /** Returns true if another chunk is due soon, which is the case if deleted files remain and not all are waiting for a reader to close them. */
     public boolean isFreeing() {
         return !files.isEmpty() && pauseNs != LOOK_NS;
     }
 
-    /** Frees all at once. It can be used again. */
+    /** Frees all remaining blocks at once. The instance can still be used afterwards. */
     @Override
     public void close() {
         while (!files.isEmpty()) {

@@ -5,19 +5,17 @@ import org.agrona.UnsafeApi;
 import java.nio.channels.FileChannel;
 
 /**
- * Keeps file channels open when the thread that uses them is interrupted. The JDK would close the channel for all threads, and an fsync in progress
- * would count as failed. But the log is also written on an application's threads, and applications interrupt their threads.
- * <p>
- * The JDK has a flag for this, which it sets on the channels of {@code Files.newInputStream}. This sets it on a channel that Cairn has just opened.
+ * Keeps file channels open when a thread that uses them is interrupted. By default the JDK closes the channel for all threads, and an fsync in
+ * progress would count as failed. That matters because the log is also written on application threads, which applications may interrupt.
+ *
+ * <p>The JDK has an internal flag for this, which it sets for {@code Files.newInputStream}. This class sets it on channels that Cairn has just
+ * opened.
  */
 final class InterruptedChannels {
     private InterruptedChannels() {
     }
 
-    /**
-     * @param channel just opened.
-     * @return the same.
-     */
+    /** Makes a newly opened channel uninterruptible and returns it. */
     static FileChannel keptOpen(final FileChannel channel) {
         final long offset = JdkFields.offset(channel.getClass(), "uninterruptible", boolean.class);
         if (offset == JdkFields.MISSING) {

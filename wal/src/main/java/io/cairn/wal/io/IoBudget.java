@@ -4,23 +4,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The share of a node's disk time that background work may take while commits wait for the log: segment preparation, snapshots, backups and
- * deletions together. An fsync of the log waits for whatever is queued before it, so that work is done in slices, each synced by itself, and each
- * slice is paid for with a pause. Pauses queue up one after the other, which makes the budget shared and fair.
- * <p>
- * The budget counts time and not bytes, so it fits any disk. It asks for no pause while the log is idle. Any thread; times are those of
+ * Limits the share of a node's disk time that background work may use while commits wait for the log. Segment preparation, snapshots, backups and
+ * deletions share one budget.
+ *
+ * <p>A log fsync waits for all I/O queued before it. Background work therefore runs in slices, each fsynced separately and followed by a pause. The
+ * pauses of different callers are queued one after another, so that they share the budget fairly.
+ *
+ * <p>The budget counts time, not bytes, so it adapts to any disk. It requires no pauses while the log is idle. Thread-safe. All times are values of
  * {@link System#nanoTime()}.
  */
 public final class IoBudget {
-    /** The slice of a fast disk. */
+    /** The minimum slice length in bytes, which applies to disks with fast fsyncs. */
     public static final int SLICE_BYTES_MIN = 256 << 10;
 
     private static final int SLICE_BYTES_MAX = 4 << 20;
-    /** A disk with slow fsyncs gets longer slices: what 250 MB/s write during one fsync of the log. */
+    /** Scales slices with the fsync latency: a slice is as long as what a disk writes at 250 MB/s during one log fsync. */
     private static final int NS_PER_BYTE = 4;
-    /** A pause is this many times as long as its slice. */
+    /** The pause after a slice lasts this many times as long as the slice took. */
     private static final int PAUSE_FACTOR = 3;
-    /** A slice that met a stall of the disk must not starve the work that frees the log. */
+    /** Caps the pause, so that one slice delayed by a disk stall does not starve the background work that lets the log be compacted. */
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long LOG_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -31,10 +33,10 @@ public final class IoBudget {
     private long pausedUntilNs;
 
     /**
-     * The log has finished an fsync that a commit waited for.
+     * Records that the log has completed an fsync that a commit waited for.
      *
-     * @param nowNs   when it ended.
-     * @param usualNs how long one usually takes.
+     * @param nowNs the time at which the fsync ended.
+     * @param usualNs the typical duration of a log fsync.
      */
     public void onLogSynced(final long nowNs, final long usualNs) {
         usualSyncNs = usualNs;
@@ -42,7 +44,7 @@ public final class IoBudget {
         hasLogSynced = true;
     }
 
-    /** The most that background work should write between two of its fsyncs. */
+    /** Returns the maximum number of bytes that background work should write between two of its own fsyncs. */
     public int sliceBytes() {
         return (int)Math.max(SLICE_BYTES_MIN, Math.min(SLICE_BYTES_MAX, usualSyncNs / NS_PER_BYTE));
     }
@@ -52,11 +54,9 @@ public final class IoBudget {
     }
 
     /**
-     * Accounts for a slice, without blocking.
+     * Charges the budget for a slice of work that ran from {@code startNs} to {@code endNs}. Does not pause.
      *
-     * @param startNs when it began.
-     * @param endNs   when it ended.
-     * @return nanoseconds after its end until the caller may begin its next one.
+     * @return the nanoseconds that the caller must wait after {@code endNs} before it starts its next slice.
      */
     public synchronized long charge(final long startNs, final long endNs) {
         if (!isLogBusy(startNs)) {
@@ -71,10 +71,9 @@ public final class IoBudget {
     }
 
     /**
-     * Accounts for a slice that has just ended, and parks for its pause.
+     * Charges the budget for a slice of work that began at {@code startNs} and has just ended, then parks for the required pause.
      *
-     * @param startNs when it began.
-     * @return the time afterwards, which is the start of the next slice.
+     * @return the time after the pause, to be used as the start of the next slice.
      */
     public long pace(final long startNs) {
         LockSupport.parkNanos(charge(startNs, System.nanoTime()));

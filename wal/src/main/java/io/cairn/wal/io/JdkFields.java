@@ -3,8 +3,8 @@ package io.cairn.wal.io;
 import org.agrona.UnsafeApi;
 
 /**
- * Finds fields of JDK objects that Cairn has created for its own use, the way Agrona finds a buffer's address. No module is opened. Each user has a
- * fallback for a JDK that lacks the field.
+ * Locates private fields of JDK objects that Cairn has created itself, in the way that Agrona finds a buffer's address. No module needs to be opened.
+ * Each caller has a fallback for a JDK that lacks the field.
  */
 final class JdkFields {
     static final long MISSING = -1;
@@ -12,7 +12,7 @@ final class JdkFields {
     private JdkFields() {
     }
 
-    /** The offset of an instance field, or {@link #MISSING} unless it exists with that type. */
+    /** Returns the offset of an instance field, or {@link #MISSING} if the class has no field of that name and type. */
     static long offset(final Class<?> owner, final String name, final Class<?> type) {
         try {
             return owner.getDeclaredField(name).getType() == type ? UnsafeApi.objectFieldOffset(owner, name) : MISSING;

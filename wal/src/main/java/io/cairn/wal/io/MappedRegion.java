@@ -3,79 +3,55 @@ package io.cairn.wal.io;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * A range of a file mapped into memory.
- * <p>
- * Every region of one file shows the same bytes, and so do {@link StorageFile#read} and {@link StorageFile#write}. The buffer always wraps memory
- * outside the heap ({@code buffer().byteArray() == null}), so its {@code addressOffset()} is a raw address.
- * <p>
- * Threads: the bytes belong to whoever the user says; {@link #force} may run beside stores. Nobody may touch the buffer once {@link #close} ran:
- * the memory is gone and an access kills the process.
+ * A range of a file that is mapped into memory.
+ *
+ * <p>All regions of a file are coherent with each other and with {@link StorageFile#read} and {@link StorageFile#write}. The buffer is always
+ * off-heap ({@code buffer().byteArray() == null}), so its {@code addressOffset()} is a raw address.
+ *
+ * <p>Callers must coordinate concurrent access to the bytes themselves. {@link #force} may run concurrently with stores. The buffer must not be
+ * accessed after {@link #close}, because the memory is unmapped and an access crashes the process.
  */
 public interface MappedRegion extends AutoCloseable {
-    /**
-     * The mapped bytes.
-     *
-     * @return a buffer over the whole region, the same one at each call.
-     */
+    /** Returns a buffer over the entire region. Every call returns the same instance. */
     UnsafeBuffer buffer();
 
     /**
-     * Makes a range durable: on return its bytes, as they were at the call, survive a power loss. The range is widened to whole pages.
+     * Syncs a byte range of the region, rounded out to entire pages. Once this returns, the bytes stored before the call survive a power loss.
      *
-     * @param offset in bytes from the start of the region.
-     * @param length in bytes.
-     * @throws StorageException of kind {@link StorageException.Kind#IO} when the device refused. Never retry: the kernel marks the pages clean.
+     * @throws StorageException of kind {@link StorageException.Kind#IO} if the sync fails. Never retry, because the kernel marks the pages clean.
      */
     void force(int offset, int length);
 
     /**
-     * Makes pages dirty without changing a byte, so that the next force writes them. A force that failed leaves pages that are clean and not on the
-     * disk; whoever takes such bytes over from an earlier process must make them dirty before forcing proves anything.
-     *
-     * @param offset in bytes from the start of the region; the range is widened to whole pages.
-     * @param length in bytes.
+     * Marks the pages of a byte range as dirty without changing their contents, so that the next sync writes them. A failed fsync leaves pages that
+     * are clean but not on disk. A process that inherits such pages must dirty them before a successful sync proves that they are durable.
      */
     void markDirty(int offset, int length);
 
-    /**
-     * Tells the kernel how the region will be used.
-     *
-     * @param advice a hint, ignored where it cannot be given.
-     */
+    /** Tells the kernel how the region will be used. The advice is ignored if the platform does not support it. */
     void advise(Advice advice);
 
     /**
-     * Maps pages, and makes them dirty without changing a byte: what a store into each does, for less than its fault costs.
+     * Faults in the pages of a byte range for writing, without changing their contents. This is cheaper than taking a page fault for each one.
      *
-     * @param offset in bytes from the start of the region; the range is widened to whole pages.
-     * @param length in bytes.
-     * @return false where the kernel did not do all of it: stores have to, and find out why.
+     * @return false if the kernel did not populate all pages. The caller must then store to each page, which also exposes any error.
      */
     default boolean populate(final int offset, final int length) {
         return false;
     }
 
     /**
-     * Starts to read the pages of a range that are not in memory, and does not wait for them. A hint.
-     *
-     * @param offset in bytes from the start of the region.
-     * @param length in bytes; what lies beyond the region is ignored.
+     * Starts reading the pages of a byte range that are not in memory, without waiting for them. Any part beyond the region is ignored. This is only
+     * a hint.
      */
     default void prefetch(final int offset, final int length) {
     }
 
-    /**
-     * Takes the pages of a range out of this process's page table, as {@link Advice#DONT_NEED} does. The file keeps their bytes. A hint.
-     *
-     * @param offset in bytes from the start of the region.
-     * @param length in bytes.
-     */
+    /** Removes the pages of a byte range from this process's page table, like {@link Advice#DONT_NEED}. No file data is lost. This is only a hint. */
     default void dropPageTable(final int offset, final int length) {
     }
 
-    /**
-     * Unmaps. Closing twice is harmless.
-     */
+    /** Unmaps the region. Closing again has no effect. */
     @Override
     void close();
 }

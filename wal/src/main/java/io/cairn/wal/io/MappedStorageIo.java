@@ -6,24 +6,23 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The real file system, with the same behaviour on every supported operating system. Any thread; all instances are equivalent.
- * <p>
- * A directory may come from a process that was killed on Windows, with renames that it could only record. On every system, listing and reading follow
- * them, and locking completes them.
+ * The {@link StorageIo} of the real file system, which behaves the same on every supported operating system. Thread-safe; all instances are
+ * equivalent.
+ *
+ * <p>A process that was killed on Windows may leave renames that are recorded in marker files but not yet carried out. On every system, listing and
+ * reading a directory take these renames into account, and locking the directory completes them.
  */
 public final class MappedStorageIo implements StorageIo {
-    /** Name of the file that carries a directory's lock. */
+    /** The name of the lock file in a locked directory. */
     public static final String LOCK_FILE_NAME = "lock";
 
     private static final StorageIo SYSTEM = new SystemStorageIo();
-    /** One for the process, because on Windows it must know all of the process's open files. */
+    /** Shared by all instances, because on Windows it must track every file that the process has open. */
     private static final StorageIo FILES = OperatingSystem.CURRENT.renamesFilesInUse() ? SYSTEM : new WindowsStorageIo(SYSTEM);
 
-    /**
-     * Ready to use.
-     */
+    /** Creates a handle to the real file system. */
     public MappedStorageIo() {
-        // Nothing to set up: the first mapping loads what it needs.
+        // There is nothing to set up. Native code is loaded on first use.
     }
 
     @Override

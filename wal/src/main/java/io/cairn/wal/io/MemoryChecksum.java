@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * CRC32C of raw memory and of arrays at the speed of the JDK's intrinsic, without a copy or an allocation. Each thread has one {@link CRC32C} and one
- * direct buffer that it points at the bytes. Any thread.
+ * Computes CRC32C over raw memory and arrays with the JDK's intrinsic, without copying or allocating. Each thread has its own {@link CRC32C} and a
+ * direct buffer whose address is set to the bytes being checksummed. Thread-safe.
  */
 public final class MemoryChecksum {
     private static final int POLYNOMIAL = 0x82F6_3B78;
@@ -18,7 +18,7 @@ public final class MemoryChecksum {
     private static final long CAPACITY = JdkFields.offset(Buffer.class, "capacity", int.class);
     private static final boolean IS_INTRINSIC = STATE != JdkFields.MISSING && ADDRESS != JdkFields.MISSING && CAPACITY != JdkFields.MISSING;
     private static final ByteBuffer EMPTY = ByteBuffer.allocateDirect(0);
-    /** Holds JDK types only: a class of Cairn's in an application's thread would keep its class loader alive. */
+    /** Holds only JDK types, because an instance of a Cairn class in an application thread would keep Cairn's class loader alive. */
     private static final ThreadLocal<Object[]> CHECKSUM_AND_VIEW = ThreadLocal.withInitial(MemoryChecksum::newChecksumAndView);
 
     static {
@@ -37,12 +37,9 @@ public final class MemoryChecksum {
     }
 
     /**
-     * Continues a CRC over raw memory.
+     * Extends a CRC32C over {@code length} bytes of raw memory.
      *
-     * @param crc     of the bytes before, 0 for none.
-     * @param address of the first byte.
-     * @param length  in bytes.
-     * @return CRC32C of all of them.
+     * @param crc the CRC of the preceding bytes, or 0 if there are none.
      */
     public static int update(final int crc, final long address, final int length) {
         if (!IS_INTRINSIC) {
@@ -58,13 +55,9 @@ public final class MemoryChecksum {
     }
 
     /**
-     * Continues a CRC over a range of an array.
+     * Extends a CRC32C over a range of an array.
      *
-     * @param crc    of the bytes before, 0 for none.
-     * @param array  with the bytes.
-     * @param offset of the first one.
-     * @param length in bytes.
-     * @return CRC32C of all of them.
+     * @param crc the CRC of the preceding bytes, or 0 if there are none.
      */
     public static int update(final int crc, final byte[] array, final int offset, final int length) {
         if (!IS_INTRINSIC) {

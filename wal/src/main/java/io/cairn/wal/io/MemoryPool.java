@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Page-aligned memory outside the heap, reused by capacity. What is given back is never unmapped, so that a stale access reads rubbish instead of
- * killing the JVM. One thread.
+ * A pool of page-aligned off-heap buffers for simulated files, grouped by capacity. Returned buffers are never freed explicitly, so a stale access
+ * reads garbage instead of crashing the JVM. Not thread-safe.
  */
 final class MemoryPool {
     private static final int PAGE = 4096;
@@ -25,7 +25,7 @@ final class MemoryPool {
         }
     }
 
-    /** A zeroed buffer of at least {@code lengthBytes}. */
+    /** Returns a zeroed buffer of at least {@code lengthBytes} bytes. */
     UnsafeBuffer take(final long lengthBytes) {
         if (lengthBytes > 1 << 30) {
             throw new IllegalArgumentException("a simulated file is at most 1 GiB long, not " + lengthBytes);

@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * A file of a {@link WindowsStorageIo}, whose handle is closed while the file is renamed.
- * <p>
- * Each read or write holds the read lock, so the handle is not closed under it. Everything else holds the owner's monitor, and takes the write lock
- * to change the handle. The monitor is never taken while a lock is held.
+ * A file opened by {@link WindowsStorageIo}. Its handle is closed while the file is renamed, and then reopened.
+ *
+ * <p>Each read or write holds the read lock, so the handle cannot be closed during it. All other operations hold the owner's monitor, and take the
+ * write lock to change the handle. The monitor is never acquired while either lock is held.
  */
 final class MovableFile implements StorageFile {
     private final WindowsStorageIo owner;
@@ -24,7 +24,7 @@ final class MovableFile implements StorageFile {
     private final OpenMode reopenMode;
     private final ReadWriteLock lock = new ReentrantReadWriteLock();
     private Path stored;
-    /** Null during a rename, after a failure to reopen, and once closed. */
+    /** The open file. It is null during a rename, after a failed reopen, and after {@link #close()}. */
     private StorageFile handle;
     private int regionCount;
     private boolean isClosed;
@@ -38,7 +38,7 @@ final class MovableFile implements StorageFile {
         handle = system.open(stored, mode);
     }
 
-    /** @return the absolute path that the file has in the operating system. */
+    /** Returns the absolute path under which the operating system stores the file. */
     Path stored() {
         return stored;
     }
@@ -47,7 +47,7 @@ final class MovableFile implements StorageFile {
         stored = value;
     }
 
-    /** @return false on a simulated disk. */
+    /** Returns true if the file is on the real file system and not on a simulated disk. */
     boolean isReal() {
         return system instanceof SystemStorageIo;
     }
@@ -60,7 +60,7 @@ final class MovableFile implements StorageFile {
         return isClosed && regionCount == 0;
     }
 
-    /** Closes the handle, once the operations in progress have ended. */
+    /** Waits for the reads and writes in progress, then closes the handle. */
     void release() {
         final StorageFile released = exchange(null);
         if (released != null) {
@@ -72,7 +72,7 @@ final class MovableFile implements StorageFile {
         try {
             reopen();
         } catch (final StorageException failure) {
-            // The next operation tries again, and reports a failure.
+            // The next operation tries to reopen the file again, and reports the error if that fails.
         }
     }
 

@@ -8,10 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A file that is held open while its name is deleted, so that its blocks stay until it is cut or closed. It may be cut only where nobody can see
- * that: it has no other name, and nobody else has it open or mapped, in any process. The kernel tells the latter, by granting a lease for writing.
+ * A file that is kept open after it is unlinked, so that its blocks stay allocated until it is truncated or closed.
  *
- * <p>One thread at a time.
+ * <p>It may be truncated only if no reader can notice: it has no other hard link, and no process has it open or mapped elsewhere. The kernel confirms
+ * the latter by granting a write lease. Not thread-safe.
  */
 final class NamelessFile implements AutoCloseable {
     private static final int O_WRONLY_NONBLOCK_CLOEXEC = 0x1 | 0x800 | 0x80000;
@@ -19,17 +19,17 @@ final class NamelessFile implements AutoCloseable {
     private static final int F_SETLEASE = 1024;
     private static final int F_WRLCK = 1;
     private static final int F_UNLCK = 2;
-    /** Ignored unless somebody asks for it. The signal that a broken lease sends by default would end the process. */
+    /** The signal for a broken lease. SIGURG is ignored by default, whereas the default lease signal, SIGIO, would terminate the process. */
     private static final int SIGURG = 23;
     private static final int EAGAIN = 11;
     private static final Calls CALLS = load();
 
-    /** Who else can see the file. */
+    /** Whether the file is open elsewhere. {@code UNKNOWN} means that the check failed or that the file has other hard links. */
     enum Sharing {
         NOBODY, READERS, UNKNOWN
     }
 
-    /** Of the C library; public, because what implements it is made by another class loader. */
+    /** The C library functions that this class calls. The interface is public because its implementation is generated in another class loader. */
     public interface Calls {
         int open(String path, int flags);
 
@@ -58,13 +58,13 @@ final class NamelessFile implements AutoCloseable {
         }
     }
 
-    /** Before the name is deleted. @return null where it cannot be held. */
+    /** Opens a file that is about to be unlinked. Returns null if it cannot be opened. */
     static NamelessFile hold(final Path path, final long lengthBytes) {
         final int descriptor = CALLS == null ? -1 : CALLS.open(path.toString(), O_WRONLY_NONBLOCK_CLOEXEC);
         return descriptor < 0 ? null : new NamelessFile(descriptor, lengthBytes);
     }
 
-    /** Once it is nobody it stays so: what has no name cannot be opened. */
+    /** Checks whether the file is open elsewhere. A result of {@code NOBODY} is cached, because an unlinked file cannot be opened again. */
     Sharing sharing() {
         if (!isAlone) {
             final Sharing sharing = probe(0);
@@ -74,7 +74,7 @@ final class NamelessFile implements AutoCloseable {
         return Sharing.NOBODY;
     }
 
-    /** The same test for a file that keeps its one name. */
+    /** Returns true if a file has exactly one hard link and no process has it open or mapped. */
     static boolean isUnshared(final Path path) {
         try (NamelessFile file = hold(path, 0)) {
             return file != null && file.probe(1) == Sharing.NOBODY;
@@ -104,7 +104,7 @@ final class NamelessFile implements AutoCloseable {
         return lengthBytes;
     }
 
-    /** Cuts a piece off the end. @return false where nothing is left to cut, or it does not let itself be cut. */
+    /** Truncates the file by one chunk. Returns false if nothing is left afterwards, or if the file cannot be truncated. */
     boolean cut(final long pieceBytes) {
         lengthBytes = Math.max(0, lengthBytes - 1) / pieceBytes * pieceBytes;
         return isAlone && CALLS.ftruncate(descriptor, lengthBytes) == 0 && lengthBytes > 0;

@@ -8,30 +8,28 @@ import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 
 /**
- * Large off-heap buffers in anonymous mappings. They do not count against {@code -XX:MaxDirectMemorySize} and take physical memory only where they
- * are written. {@link #release} returns that memory at once, while the addresses stay valid as long as the buffer or a view of it is reachable: a
- * thread that still uses a released buffer reads zeros and cannot crash the process.
- * <p>
- * Without native code these are ordinary direct buffers, which the garbage collector frees. Any thread.
+ * Allocates large off-heap buffers as anonymous mappings. They do not count against {@code -XX:MaxDirectMemorySize}, and use physical memory only for
+ * the pages that are written. {@link #release} frees that memory at once, but the addresses stay valid while the buffer or a view of it is reachable.
+ * A thread that still uses a released buffer therefore reads zeros and cannot crash the process.
+ *
+ * <p>Without native code these are ordinary direct buffers, which the garbage collector frees. Thread-safe.
  */
 public final class NativeMemory {
-    /** Its thread refers to no class loader, and ends when this class is unloaded. */
+    /** The cleaner's thread refers to no class loader, and ends when this class is unloaded. */
     private static final Cleaner CLEANER = Cleaner.create();
-    /** A shorter buffer costs less from the C heap than its system calls would. */
+    /** Shorter buffers come from the C heap, which is cheaper than the system calls for a mapping. */
     private static final int MAPPED_LENGTH_MIN = 64 << 10;
     private static final int ALIGNMENT = 128;
-    /** Larger huge pages would waste too much memory on a buffer. */
+    /** Buffers use huge pages only up to this page size, because larger ones would waste too much memory. */
     private static final int HUGE_PAGE_BYTES_MAX = 2 << 20;
 
     private NativeMemory() {
     }
 
     /**
-     * Allocates a zeroed direct buffer.
+     * Allocates a zeroed direct buffer of {@code length} bytes, aligned to at least two cache lines.
      *
-     * @param length in bytes.
-     * @return aligned to two cache lines at least.
-     * @throws OutOfMemoryError when the process cannot have that much.
+     * @throws OutOfMemoryError if the memory is not available.
      */
     public static ByteBuffer allocate(final int length) {
         if (length >= MAPPED_LENGTH_MIN && PosixMemory.isAvailable()) {
@@ -50,12 +48,10 @@ public final class NativeMemory {
     }
 
     /**
-     * Allocates a buffer for reads and writes that bypass the system's page cache, in huge pages where the system has them. A transfer then takes
-     * one segment of a request instead of one for each page.
+     * Allocates a zeroed buffer of at least {@code length} bytes for direct I/O, in huge pages if the system has them. A transfer then needs one
+     * scatter-gather segment instead of one per 4 KiB page.
      *
-     * @param length in bytes.
-     * @return a zeroed direct buffer of at least that capacity.
-     * @throws OutOfMemoryError when the process cannot have that much.
+     * @throws OutOfMemoryError if the memory is not available.
      */
     public static ByteBuffer allocateForDirectIo(final int length) {
         final long hugeBytes = SystemPages.CURRENT.hugeSizeBytes();
@@ -65,15 +61,15 @@ public final class NativeMemory {
         final int capacity = BitUtil.align(length, (int)hugeBytes);
         final ByteBuffer whole = allocate(capacity + (int)hugeBytes);
         final ByteBuffer aligned = whole.slice((int)(-BufferUtil.address(whole) & hugeBytes - 1), capacity);
-        // Small pages work too, so a refusal is not reported.
+        // Small pages work too, so a failure is not reported.
         PosixMemory.advise(BufferUtil.address(aligned), capacity, Advice.HUGE_PAGE);
         return aligned;
     }
 
     /**
-     * Returns the physical memory of a buffer whose content is no longer needed. The pages that lie entirely inside it read as zeros afterwards.
+     * Frees the physical memory of a buffer whose contents are no longer needed. The pages that lie entirely inside it then read as zeros.
      *
-     * @param buffer from {@link #allocate}, or null.
+     * @param buffer a buffer from {@link #allocate}, or null.
      */
     public static void release(final ByteBuffer buffer) {
         release(buffer, SystemPages.CURRENT);
@@ -94,12 +90,7 @@ public final class NativeMemory {
         Reference.reachabilityFence(buffer);
     }
 
-    /**
-     * Runs an action after an object has become unreachable.
-     *
-     * @param owner  of some addresses.
-     * @param action that unmaps them; it must not refer to the owner.
-     */
+    /** Runs an action, such as unmapping memory, after {@code owner} has become unreachable. The action must not refer to the owner. */
     public static void whenUnreachable(final Object owner, final Runnable action) {
         CLEANER.register(owner, action);
     }

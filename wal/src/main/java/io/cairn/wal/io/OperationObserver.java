@@ -3,20 +3,18 @@ package io.cairn.wal.io;
 import java.nio.file.Path;
 
 /**
- * Told of each changing operation before it happens: the place to look at what a power loss at this very moment would leave.
+ * Notified before each mutating operation of a {@link SimulatedStorageIo}, so that a test can examine what a power loss at that moment would leave.
  */
 @FunctionalInterface
 public interface OperationObserver {
-    /** Looks away. */
+    /** An observer that does nothing. */
     OperationObserver NONE = (number, operation, path) -> {
     };
 
     /**
-     * An operation is about to happen.
+     * Called just before a mutating operation on {@code path}.
      *
-     * @param number    of the operation, from 0.
-     * @param operation that is about to happen.
-     * @param path      it happens to.
+     * @param number the operation's sequence number, starting at 0.
      */
     void before(long number, SimulatedOperation operation, Path path);
 }

@@ -8,20 +8,20 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * A rename or delete that waits until its file is unmapped. It is recorded by an empty marker beside the file, named
- * {@code STORED~NAME.cairn-rename}. Each further rename of the file renames the marker, so it is as atomic as a real one.
- * <p>
- * Crash: a marker without its file means nothing. {@link #complete} makes the real change durable before it deletes the marker, so the file never
- * falls back to its stored name. It makes that delete durable too, so the marker never applies to a later file of the stored name.
+ * A rename or delete that is deferred until its file is unmapped. It is recorded by an empty marker file in the same directory, named
+ * {@code STORED~NAME.cairn-rename}. Each further rename of the file renames the marker, which is as atomic as a real rename.
  *
- * @param stored path that the file has in the operating system.
- * @param name   that it has for Cairn, in the same directory; empty if it is deleted.
+ * <p>Crash argument. A marker without its file is ignored. {@link #complete} makes the real change durable before it deletes the marker, so the file
+ * never reverts to its stored name. It also makes the marker's deletion durable, so the marker never applies to a later file with that stored name.
+ *
+ * @param stored the path under which the operating system stores the file.
+ * @param name the name by which Cairn knows the file, in the same directory, or an empty string if the file is deleted.
  */
 record PendingRename(Path stored, String name) {
     private static final String SUFFIX = ".cairn-rename";
     private static final char SEPARATOR = '~';
 
-    /** @return what the markers among the names of a directory record, whether or not their files exist. */
+    /** Parses the markers among a directory's file names, whether or not their files exist. */
     static List<PendingRename> among(final Path dir, final List<String> names) {
         final List<PendingRename> found = new ArrayList<>();
         for (final String marker : names) {
@@ -34,7 +34,7 @@ record PendingRename(Path stored, String name) {
         return found;
     }
 
-    /** @return the sorted names that Cairn sees in a directory for which the system lists these. */
+    /** Applies the pending renames and deletes to a directory listing, and returns the sorted names that Cairn should see. */
     static List<String> visible(final Path dir, final List<String> listed) {
         final List<PendingRename> renames = among(dir, listed);
         if (renames.isEmpty()) {
@@ -50,16 +50,16 @@ record PendingRename(Path stored, String name) {
         return List.copyOf(names);
     }
 
-    /** @return where the file is whose marker gives it this absolute path; the path itself if there is none. */
+    /** Returns the stored path of the file that has a pending rename to this absolute path, or the path itself if there is none. */
     static Path storedPath(final StorageIo system, final Path path) {
         return among(path.getParent(), system.list(path.getParent())).stream()
             .filter(rename -> rename.isAt(path)).map(PendingRename::stored).findFirst().orElse(path);
     }
 
     /**
-     * Locks a directory, and completes what an earlier process has left in it.
+     * Locks a directory and completes the pending renames that an earlier process left in it.
      *
-     * @param own renames of this process, which stay pending.
+     * @param own the pending renames of this process, which stay pending.
      */
     static DirectoryLock lockAndComplete(final StorageIo system, final Path dir, final List<PendingRename> own) {
         final DirectoryLock lock = system.lock(dir);
@@ -72,7 +72,7 @@ record PendingRename(Path stored, String name) {
         }
     }
 
-    /** @return true if there were any. */
+    /** Completes a directory's pending renames, except for those in {@code own}. Returns true if there were any. */
     static boolean completeOthers(final StorageIo system, final Path dir, final List<String> names, final List<PendingRename> own) {
         final List<PendingRename> others = among(dir.toAbsolutePath().normalize(), names);
         others.removeAll(own);
@@ -84,7 +84,7 @@ record PendingRename(Path stored, String name) {
         return name.isEmpty();
     }
 
-    /** @return whether the file is known to Cairn by this absolute path. */
+    /** Returns true if this rename gives its file the given absolute path. */
     boolean isAt(final Path path) {
         return !isDelete() && stored.resolveSibling(name).equals(path);
     }
@@ -93,7 +93,7 @@ record PendingRename(Path stored, String name) {
         return stored.resolveSibling(stored.getFileName().toString() + SEPARATOR + name + SUFFIX);
     }
 
-    /** Can be repeated after a failure at any step. */
+    /** Carries out the rename or delete durably, then removes the marker. It is safe to repeat after a failure at any step. */
     void complete(final StorageIo system, final BiConsumer<Path, Path> rename) {
         if (system.exists(stored)) {
             if (isDelete()) {

@@ -4,7 +4,10 @@ import io.cairn.wal.platform.OperatingSystem;
 
 import java.nio.ByteOrder;
 
-/** Cairn maps little-endian files into a 64-bit address space, and knows three operating systems. Elsewhere it would fail late and obscurely. */
+/**
+ * Checks that Cairn supports this platform: a 64-bit little-endian JVM on Linux, macOS or Windows. Cairn maps little-endian files into a 64-bit
+ * address space, and would otherwise fail later with obscure errors.
+ */
 public final class Platform {
     private static final String OVERRIDE = "io.cairn.skipPlatformCheck";
 
@@ -12,9 +15,8 @@ public final class Platform {
     }
 
     /**
-     * Checks this JVM, unless the system property {@code io.cairn.skipPlatformCheck} is true.
-     *
-     * @return one sentence that says why Cairn does not run here, or null if it does.
+     * Returns a sentence that explains why Cairn cannot run on this JVM, or null if it can. Setting the system property
+     * {@code io.cairn.skipPlatformCheck} to true skips the check.
      */
     public static String problem() {
         return Boolean.getBoolean(OVERRIDE) ? null :

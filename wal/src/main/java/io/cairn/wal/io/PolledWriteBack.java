@@ -7,7 +7,7 @@ package io.cairn.wal.io;
  */
 @Deprecated
 public final class PolledWriteBack {
-    /** @return false: nothing was written ahead of the fsync. */
+    /** Writes nothing and always returns false. */
     public boolean tryWrite(final StorageFile file, final long position, final int length) {
         return false;
     }

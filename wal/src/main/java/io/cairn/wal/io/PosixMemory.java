@@ -7,11 +7,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * The system calls that the JDK does not offer. They do nothing on other systems than Linux, and where native code cannot load (a temporary directory
- * mounted noexec, say); {@link #isAvailable()} tells, and {@link Fallbacks} records the latter. Any thread.
+ * System calls that the JDK does not offer. They do nothing on systems other than Linux, or if native code cannot be loaded, for example because the
+ * temporary directory is mounted noexec. {@link #isAvailable()} returns false in both cases, and {@link Fallbacks} records the latter. Thread-safe.
  */
 public final class PosixMemory {
-    /** Error numbers of Linux: the device failed, it is full, the quota is used up. */
+    /** The Linux errno values for an I/O error, a full disk and an exceeded quota. */
     static final int EIO = 5;
     static final int ENOSPC = 28;
     static final int EDQUOT = 122;
@@ -39,7 +39,7 @@ public final class PosixMemory {
     }
 
     private static CLibrary load() {
-        // An interrupt closes the channel through which the library is unpacked, and the process would run without native code for good.
+        // Clear the interrupt status while loading. An interrupt would close the channel that unpacks the library, disabling native code permanently.
         final boolean isInterrupted = Thread.interrupted();
         try {
             return new CLibrary();
@@ -61,16 +61,12 @@ public final class PosixMemory {
         return null;
     }
 
-    /** Whether native code is loaded. */
+    /** Returns true if native code is loaded, so that the system calls of this class work. */
     public static boolean isAvailable() {
         return POSIX != null;
     }
 
-    /**
-     * What the system says of an error number, in the language of this process.
-     *
-     * @return the text, as exceptions of the JDK carry it.
-     */
+    /** Returns the system's text for an errno value in this process's locale, as it appears in the JDK's exceptions. */
     static String text(final int error) {
         if (POSIX != null) {
             return POSIX.strerror(error);
@@ -83,11 +79,7 @@ public final class PosixMemory {
         };
     }
 
-    /**
-     * Allocates blocks and extends the file.
-     *
-     * @return false when it could not be done.
-     */
+    /** Allocates a file's blocks with {@code fallocate}, extending the file if necessary. Returns false if that fails or is unavailable. */
     static boolean allocate(final Path path, final long lengthBytes) {
         if (POSIX == null) {
             return false;
@@ -111,11 +103,7 @@ public final class PosixMemory {
         }
     }
 
-    /**
-     * Maps a file so that what is stored stays in this process.
-     *
-     * @return the address, or 0 where it cannot be done.
-     */
+    /** Maps a file copy-on-write, so that stores never reach the file. Returns the address, or 0 if that fails or is unavailable. */
     static long mapPrivate(final Path path, final long lengthBytes) {
         final int fd = POSIX == null || lengthBytes == 0 ? -1 : POSIX.open(path, O_RDONLY);
         if (fd < 0) {
@@ -128,25 +116,21 @@ public final class PosixMemory {
         }
     }
 
-    /**
-     * Maps zeroed memory that is private to this process.
-     *
-     * @return the address, or 0 where it cannot be done.
-     */
+    /** Maps zeroed memory that is private to this process. Returns the address, or 0 if that fails or is unavailable. */
     public static long mapAnonymous(final long lengthBytes) {
         return POSIX == null ? 0 : Math.max(0, POSIX.mmap(0, lengthBytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1));
     }
 
-    /** A direct buffer over mapped memory, which it does not own. */
+    /** Wraps mapped memory in a direct buffer. The buffer does not own the memory and never unmaps it. */
     static ByteBuffer wrap(final long address, final int lengthBytes) {
         return MemoryIO.getInstance().newDirectByteBuffer(address, lengthBytes);
     }
 
     /**
-     * Frees the memory of a whole mapping and keeps its addresses, which read as zeros from then on. The change is atomic, so a thread that reads
-     * while the engine closes finds empty pages, where unmapped ones would crash the process.
+     * Atomically replaces an entire mapping with read-only zero pages, which frees its memory but keeps its addresses valid. A thread that reads
+     * while the engine closes then sees zeros, whereas unmapped pages would crash the process.
      *
-     * @return false where it cannot be done: nothing has changed then.
+     * @return false if that fails or is unavailable, in which case nothing has changed.
      */
     public static boolean vacate(final long address, final long lengthBytes) {
         final long from = SystemPages.CURRENT.alignDown(address);
@@ -154,21 +138,17 @@ public final class PosixMemory {
         return POSIX != null && from == POSIX.mmap(from, length, PROT_READ, MAP_PRIVATE_ANONYMOUS | MAP_FIXED_NORESERVE, -1);
     }
 
-    /** Removes a mapping that this class made. */
+    /** Unmaps a mapping that this class created. */
     public static void unmap(final long address, final long lengthBytes) {
         POSIX.munmap(address, lengthBytes);
     }
 
-    /** Has the kernel fault a page-aligned range in for writing, all at once; since Linux 5.14. */
+    /** Faults in a page-aligned range for writing with one {@code madvise} call. Returns false on failure, as on kernels before Linux 5.14. */
     static boolean populate(final long address, final long lengthBytes) {
         return POSIX != null && POSIX.madvise(address, lengthBytes, MADV_POPULATE_WRITE) == 0;
     }
 
-    /**
-     * Advises the kernel about a page-aligned range.
-     *
-     * @return false where the advice was not taken.
-     */
+    /** Calls {@code madvise} on a page-aligned range. Returns false if the call fails or is unavailable. */
     public static boolean advise(final long address, final long lengthBytes, final Advice advice) {
         if (POSIX == null) {
             return false;

@@ -13,14 +13,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** The lock of a real directory: a {@link LockFile} in it that begins with the holder's process id. Any thread. */
+/** Locks a real directory with a {@link LockFile} in it, which starts with the holder's process id. Thread-safe. */
 final class ProcessDirectoryLock implements DirectoryLock {
     private static final int PID_LENGTH = 32;
-    /** The garbage collector would close the file of a lock that nothing refers to. */
+    /** Keeps held locks reachable, because the garbage collector would otherwise close their files and release them. */
     private static final Set<ProcessDirectoryLock> HELD = ConcurrentHashMap.newKeySet();
     /**
-     * Files that were found under a POSIX lock of this process, possibly of an earlier release in another class loader. Closing one would release
-     * that lock, so it stays open and is used for the next attempt.
+     * Lock files on which this process was found to hold a POSIX lock, possibly through an earlier release in another class loader. Closing such a
+     * file would release that lock, so it stays open and is reused for the next attempt.
      */
     private static final Queue<ProcessDirectoryLock> KEPT_OPEN = new ConcurrentLinkedQueue<>();
 
@@ -36,7 +36,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
         this.file = file;
     }
 
-    /** See {@link StorageIo#lock}. */
+    /** Implements {@link StorageIo#lock} for a real directory. */
     static DirectoryLock take(final Path dir) {
         final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
         try {
@@ -60,7 +60,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
         }
     }
 
-    /** See {@link StorageIo#lockHolder}. */
+    /** Implements {@link StorageIo#lockHolder} for a real directory. */
     static String holderOf(final Path dir) {
         final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
         if (!Files.exists(path)) {
@@ -91,7 +91,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
         return new ProcessDirectoryLock(path, key(path), isWritable, new LockFile(InterruptedChannels.keptOpen(channel)));
     }
 
-    /** Device and inode, which are the same by whatever name; the path if those cannot be read. */
+    /** Identifies a file by device and inode, which do not depend on the path used. Falls back to the path if they cannot be read. */
     private static Object key(final Path path) {
         try {
             final Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();

@@ -8,8 +8,8 @@ import java.nio.channels.FileChannel;
 import java.util.Arrays;
 
 /**
- * Starts reads of a file without waiting for them. The JDK has no {@code posix_fadvise}, so this gives {@code MADV_WILLNEED} for a mapping that is
- * never touched. Any thread.
+ * Prefetches ranges of a file without waiting for them. The JDK has no {@code posix_fadvise}, so this applies {@code MADV_WILLNEED} to a mapping that
+ * is never accessed. Thread-safe.
  */
 final class ReadAhead {
     private static final int WINDOW_SHIFT = 30;
@@ -23,7 +23,7 @@ final class ReadAhead {
     }
 
     void request(final long position, final int length) {
-        // Advice for addresses that were unmapped meanwhile does no harm.
+        // A concurrent close may unmap this address, but advice about an unmapped address is harmless.
         final long address = address(position);
         if (address != 0) {
             PosixMemory.advise(SystemPages.CURRENT.alignDown(address), SystemPages.CURRENT.outerLength(address, length), Advice.WILL_NEED);

@@ -13,33 +13,33 @@ import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Tells a bad sector from a passing read error. A range is damaged only if the system reports a media error for it at every attempt, for about a
- * second, while the device can read something else. Any thread.
+ * Distinguishes a bad sector from a transient read error. A range counts as damaged only if every attempt for about a second fails with a media
+ * error, while other data on the device can be read. Thread-safe.
  */
 public final class ReadRetry {
     private static final int ATTEMPTS = 6;
     private static final long FIRST_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(15);
     private static final int PAGE_LENGTH = 4096;
     /**
-     * Shared, because nobody looks at its content. Not on the heap: after a direct read into an array, JDK 17 keeps a temporary buffer that it cannot
-     * free, and a later, larger read or write of that thread fails.
+     * The target of probe reads, shared because its contents are never used. It is off-heap because after a direct I/O read into an array, JDK 17
+     * caches a temporary buffer that it cannot free, and a later, larger read or write on that thread fails.
      */
     private static final ByteBuffer DISCARDED = ByteBuffer.allocateDirect(2 * PAGE_LENGTH).alignedSlice(PAGE_LENGTH);
-    /** EIO, ENODATA, EBADMSG, EILSEQ and EUCLEAN: what Linux reports for bad sectors and for failed checks of the file system. */
+    /** EIO, ENODATA, EBADMSG, EILSEQ and EUCLEAN: the errors that Linux reports for bad sectors and for failed file system integrity checks. */
     private static final int[] MEDIA_ERRORS = {PosixMemory.EIO, 61, 74, 84, 117};
 
     private ReadRetry() {
     }
 
     /**
-     * Repeats a read that has failed.
+     * Retries a failed read with exponential backoff.
      *
-     * @param file           that is read.
-     * @param failure        of the first attempt.
-     * @param read           the same read again.
-     * @param isDeviceUsable asked after each failed attempt; reads something else from the same device.
-     * @return the result of the first attempt that succeeds.
-     * @throws StorageException of kind {@link StorageException.Kind#DAMAGED} if the error lasts, and of another kind if it may pass.
+     * @param failure the exception from the first attempt.
+     * @param read repeats the read.
+     * @param isDeviceUsable called after each failed retry, to check that other data on the same device can be read.
+     * @return the result of the first retry that succeeds.
+     * @throws StorageException of kind {@link StorageException.Kind#DAMAGED} if the media error persists, or of another kind if the error may be
+     *     transient.
      */
     public static int repeat(final StorageFile file, final StorageException failure, final IntSupplier read, final BooleanSupplier isDeviceUsable) {
         StorageException last = failure;
@@ -64,11 +64,10 @@ public final class ReadRetry {
     }
 
     /**
-     * Tells a file whose metadata lies on a bad sector from one that cannot be opened for now.
+     * Checks whether a file's metadata lies on a bad sector, as opposed to the file being temporarily impossible to open.
      *
-     * @param io      that has failed.
-     * @param failure of any operation on a file.
-     * @return true if the system has reported a media error, and reports one at every attempt to open the file.
+     * @param failure the exception from any operation on the file.
+     * @return true if that failure was a media error, and every retry of opening the file also fails with one.
      */
     public static boolean isLastingAtOpen(final StorageIo io, final StorageException failure) {
         StorageException last = failure;
@@ -90,10 +89,9 @@ public final class ReadRetry {
     }
 
     /**
-     * Reads one page to see whether the device works. Where the file system allows it, the read bypasses the system's page cache.
+     * Reads one page of a file to check that the device works, bypassing the page cache if the file system allows it.
      *
-     * @param file     any file.
-     * @param position in it, a multiple of 4,096.
+     * @param position the offset of the page, a multiple of 4,096.
      * @return false if the read fails.
      */
     public static boolean isReadable(final StorageFile file, final long position) {
@@ -119,13 +117,13 @@ public final class ReadRetry {
         return failure.kind() == StorageException.Kind.IO && (!(failure.getCause() instanceof IOException cause) || isMediaError(cause));
     }
 
-    /** The JDK reports the system's text for an error, not its number. */
+    /** Matches the exception's message, because the JDK reports the system's error text and not the errno. */
     private static boolean isMediaError(final IOException failure) {
         final String text = String.valueOf(failure.getMessage());
         return IntStream.of(MEDIA_ERRORS).mapToObj(PosixMemory::text).anyMatch(text::contains);
     }
 
-    /** An interrupt does not shorten the pause, and is kept. */
+    /** Sleeps for the full duration even if interrupted, and preserves the thread's interrupt status. */
     private static void pause(final long durationNs) {
         final long endNs = System.nanoTime() + durationNs;
         boolean isInterrupted = false;

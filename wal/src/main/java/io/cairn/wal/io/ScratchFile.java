@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * A file of {@link ScratchStorageIo}: one piece of memory that every region and every opening of it shares. It moves when it grows, so it must not
- * grow while it is mapped.
+ * A file of a {@link ScratchStorageIo}, held in one block of memory that all its handles and regions share. The block moves when the file grows, so
+ * the file must not grow while it is mapped.
  */
 final class ScratchFile implements StorageFile {
     private static final int PAGE_LENGTH = 4096;
@@ -19,7 +19,7 @@ final class ScratchFile implements StorageFile {
     private final UnsafeBuffer bytes = new UnsafeBuffer(0, 0);
     private long mappedLength;
     private long mappedAddress;
-    /** Keeps the memory. */
+    /** Keeps the memory that {@code bytes} points to from being garbage collected. */
     private ByteBuffer memory;
     private int size;
 
@@ -44,7 +44,7 @@ final class ScratchFile implements StorageFile {
         return copy;
     }
 
-    /** Reads all of it first: a sector that the disk cannot read throws here, and ends the process when it is touched. */
+    /** Maps a file copy-on-write after reading all of it once. An unreadable sector then throws here, instead of crashing the process later. */
     private static long mapPrivate(final StorageFile file, final int length) {
         final ByteBuffer piece = NativeMemory.allocate(PIECE_LENGTH);
         for (int at = 0; at < length; at += PIECE_LENGTH) {
@@ -110,7 +110,7 @@ final class ScratchFile implements StorageFile {
 
     @Override
     public void force() {
-        // Nothing is durable here.
+        // Scratch files are never durable, so there is nothing to sync.
     }
 
     @Override
@@ -128,10 +128,10 @@ final class ScratchFile implements StorageFile {
 
     @Override
     public void close() {
-        // The content stays for whoever opens it next.
+        // The contents stay in memory for the next open.
     }
 
-    /** Part of the file. Advice is not passed on: letting go of pages would lose what was stored in them. */
+    /** A range of a scratch file. It ignores advice, because dropping pages of a private mapping would lose the data stored in them. */
     private static final class Region implements MappedRegion {
         private final UnsafeBuffer buffer;
 
@@ -156,12 +156,12 @@ final class ScratchFile implements StorageFile {
 
         @Override
         public void advise(final Advice advice) {
-            // See above.
+            // Dropping pages of a private mapping would lose the data stored in them, so all advice is ignored.
         }
 
         @Override
         public void close() {
-            // The file has the memory.
+            // The file owns the memory, so there is nothing to unmap.
         }
     }
 }

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * The files of one directory as they are, to be changed at will: whatever is written, renamed or deleted stays in this object. So production code can
- * be run on a directory to see what it would do.
- * <p>
- * A file costs memory only where it is written to, as far as the system can map it that way, else all of it. Nothing is ever durable here, and there
- * are no faults. One thread. Close it once everything that was opened through it is closed.
+ * A private, writable view of one directory. Writes, renames and deletes affect only this object, so production code such as recovery can be dry-run
+ * on a real directory.
+ *
+ * <p>If a file can be mapped copy-on-write, only its modified pages use memory. Otherwise the entire file is copied. Nothing is durable, and no
+ * faults are injected. Not thread-safe. Close this only after everything that was opened through it has been closed.
  */
 public final class ScratchStorageIo implements StorageIo, AutoCloseable {
     private final StorageIo original;
@@ -19,10 +19,10 @@ public final class ScratchStorageIo implements StorageIo, AutoCloseable {
     private final List<ScratchFile> opened = new ArrayList<>();
 
     /**
-     * Takes over the names; contents follow when they are asked for.
+     * Lists the directory's files. Their contents are loaded when they are first opened.
      *
-     * @param original way to the file system.
-     * @param dir      the directory; there is no other here.
+     * @param original the file system that holds the directory.
+     * @param dir the only directory that this view contains.
      */
     public ScratchStorageIo(final StorageIo original, final Path dir) {
         this.original = original;
@@ -38,7 +38,7 @@ public final class ScratchStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public void createDirectories(final Path made) {
-        // The one there is.
+        // The view's only directory already exists.
     }
 
     @Override
@@ -72,7 +72,7 @@ public final class ScratchStorageIo implements StorageIo, AutoCloseable {
         if (!files.containsKey(name(from))) {
             throw new StorageException(StorageException.Kind.NOT_FOUND, from, "the file cannot be renamed");
         }
-        // Under its new name it could not be found in the original any more.
+        // Load the contents first, because the original directory does not have the file under its new name.
         open(from, OpenMode.READ);
         files.put(name(to), files.remove(name(from)));
     }
@@ -92,7 +92,7 @@ public final class ScratchStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public void forceDirectory(final Path forced) {
-        // Nothing is durable here.
+        // Scratch files are never durable, so there is nothing to sync.
     }
 
     @Override

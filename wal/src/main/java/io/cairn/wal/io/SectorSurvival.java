@@ -3,8 +3,9 @@ package io.cairn.wal.io;
 import java.util.SplittableRandom;
 
 /**
- * Which of the un-forced sectors a power loss keeps. Independent coin flips almost never give the telling states (all but one, only the last few, all
- * of one file and none of another), so the way of drawing is itself drawn, for the whole disk or file by file.
+ * Chooses which unsynced sectors survive a simulated power loss. Independent coin flips almost never produce the states that expose bugs, such as all
+ * sectors but one, only the last few, or all of one file and none of another. The distribution is therefore also chosen at random, for the entire
+ * disk or for each file.
  */
 final class SectorSurvival {
     private static final int MODES = 8;

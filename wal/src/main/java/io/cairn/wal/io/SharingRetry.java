@@ -9,15 +9,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 
 /**
- * Repeats a rename or delete that Windows refuses because somebody else has the file or directory open for a moment: the thread that measures the
- * disk usage, a virus scanner or an indexer. A refused attempt has changed nothing. Any thread.
+ * Retries a rename or delete that Windows refuses because the file or directory is briefly open elsewhere, for example in the thread that measures
+ * disk usage, a virus scanner or an indexer. A refused attempt changes nothing. Thread-safe.
  */
 final class SharingRetry {
-    /** The pauses double, and add up to about two seconds. */
+    /** The backoff doubles with each retry, and adds up to about two seconds. */
     private static final int RETRIES = 11;
     private static final long FIRST_PAUSE_NS = 1_000_000;
 
-    /** A call to the operating system. */
+    /** The rename or delete to attempt. */
     interface Change {
         void run() throws IOException;
     }
@@ -35,7 +35,8 @@ final class SharingRetry {
                 change.run();
                 return;
             } catch (final FileSystemException failure) {
-                // The JDK has no exception of its own for a sharing violation, and its text depends on the language.
+                // Retry any generic file system error, because the JDK has no specific exception for a sharing violation and the message is
+                // localised.
                 final boolean mayPass = failure.getClass() == FileSystemException.class || failure instanceof AccessDeniedException;
                 if (!mayPass || attempt == retries) {
                     throw failure;

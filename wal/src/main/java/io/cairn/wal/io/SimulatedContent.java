@@ -7,17 +7,17 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of one simulated file, twice: as the page cache shows them and as the disk holds them. They are compared sector by sector, so that
- * stores through a mapping need no bookkeeping. A sector is written whole or not at all; which ones a power loss keeps is drawn from a seed.
- * <p>
- * Lengths: {@code size} is what the process sees, {@code durableSize} what the disk knows, {@code minSize} the shortest the file has been
- * between the two, so that bytes cut off and grown again never come back except with the old length.
- * <p>
- * A failed force leaves the pages readable and clean: they are remembered in {@code lost} with what they held, and no later force writes one unless
- * it changed or was written again.
- * <p>
- * A page with a sector that cannot be read holds {@link #POISON}: who reads it through a mapping, which would end a process, reads rubbish, and who
- * stores there changes it. Only writing the page as a whole makes it readable again.
+ * The contents of one simulated file, held twice: as the page cache shows them and as the disk holds them. Dirty sectors are found by comparing the
+ * two, so stores through a mapping need no bookkeeping. Sector writes are atomic, and a seed determines which dirty sectors survive a power loss.
+ *
+ * <p>{@code size} is the length that the process sees, and {@code durableSize} the length on disk. {@code minSize} is the shortest length since the
+ * last fsync. It ensures that bytes which were truncated before the file grew again reappear only together with the old length.
+ *
+ * <p>A failed fsync leaves its pages readable but clean. They are recorded in {@code lost} with their contents, and a later fsync writes such a page
+ * only if it has been modified or written again.
+ *
+ * <p>A page with an unreadable sector is filled with {@link #POISON}. An access through a mapping, which would crash a real process, reads that
+ * pattern, and a store can be detected because it changes the pattern. Only writing the entire page makes it readable again.
  */
 final class SimulatedContent {
     static final int SECTOR = 512;
@@ -67,7 +67,7 @@ final class SimulatedContent {
         regions--;
     }
 
-    /** The process died: a late store through one of its mappings must not reach the file. */
+    /** Detaches the mappings of a crashed process, so that a late store through one of them cannot reach the file. */
     void regionsDied() {
         if (regions > 0) {
             cache = grown(cache, cache.capacity());
@@ -115,7 +115,7 @@ final class SimulatedContent {
         return page >= 0 && (long)page * PAGE < position + length;
     }
 
-    /** Was anything stored through a mapping to a page that cannot be read? */
+    /** Returns true if an unreadable page has been modified through a mapping. */
     boolean isUnreadableTouched() {
         boolean isTouched = false;
         for (int page = unreadable.nextSetBit(0); page >= 0; page = unreadable.nextSetBit(page + 1)) {
@@ -126,7 +126,10 @@ final class SimulatedContent {
         return isTouched;
     }
 
-    /** A page that is written as a whole is not read before. */
+    /**
+     * Marks the pages that a write fully covers as readable again. Returns false if the write covers an unreadable page only in part, which fails
+     * because the kernel would have to read that page first.
+     */
     boolean isReplacing(final long position, final int length) {
         final long from = pagesUp(position) / PAGE;
         final long until = (position + length) / PAGE;
@@ -152,7 +155,7 @@ final class SimulatedContent {
         }
     }
 
-    /** Makes sectors durable; the length becomes durable with them. */
+    /** Simulates an fsync of a byte range: its pages and the file's length become durable. */
     void force(final long from, final long to) {
         if (minSize < durableSize) {
             disk.setMemory((int)minSize, (int)(durableSize - minSize), (byte)0);
@@ -177,7 +180,7 @@ final class SimulatedContent {
         force(0, size);
     }
 
-    /** A force that failed: some sectors were written, all pages are clean from now on. */
+    /** Simulates a failed fsync: a random subset of the sectors reaches the disk, and all pages of the range are marked clean. */
     void forceFailed(final long from, final long to, final SplittableRandom random) {
         writeBack(random, 2, from, to);
         if (lostImage == null) {
@@ -192,7 +195,7 @@ final class SimulatedContent {
         }
     }
 
-    /** The kernel writes back dirty sectors when it likes: one of {@code oneOf}. */
+    /** Simulates background write-back: each dirty sector in the range reaches the disk with probability 1 / {@code oneOf}. */
     void writeBack(final SplittableRandom random, final int oneOf, final long from, final long to) {
         final int end = (int)Math.min(Math.min(minSize, to), disk.capacity());
         for (int offset = (int)(from / SECTOR * SECTOR); offset + SECTOR <= end; offset += SECTOR) {
@@ -202,7 +205,7 @@ final class SimulatedContent {
         }
     }
 
-    /** All of it, unchanged: what another process would see after this one died. */
+    /** Copies both the page cache and the disk image, which is the state that a new process sees after this one crashes. */
     SimulatedContent copy() {
         final SimulatedContent copy = new SimulatedContent(pool);
         copy.resize(size);
@@ -221,7 +224,7 @@ final class SimulatedContent {
         return copy;
     }
 
-    /** What the disk holds after a power loss. */
+    /** Returns a random one of the states that a power loss could leave this file in. */
     SimulatedContent afterPowerLoss(final SplittableRandom random, final SectorSurvival survival) {
         final long kept = sizeKept(random);
         final boolean truncationKept = kept != durableSize || minSize >= durableSize;
@@ -245,7 +248,7 @@ final class SimulatedContent {
         }
         after.cache.putBytes(0, after.disk, 0, (int)kept);
         for (int page = unreadableOnDisk.nextSetBit(0); page >= 0 && page * PAGE < kept; page = unreadableOnDisk.nextSetBit(page + 1)) {
-            // Written anew and not forced: readable if all of it reached the disk.
+            // A bad page that was rewritten but not fsynced is readable only if all its sectors reached the disk.
             if (unreadable.get(page) || !same(after.cache, cache, page * PAGE, PAGE)) {
                 after.makeUnreadable(page * PAGE, PAGE);
             }
@@ -268,7 +271,7 @@ final class SimulatedContent {
         return choice == 2 ? size : Math.max(low, (low + random.nextLong(size - low + 1)) / SECTOR * SECTOR);
     }
 
-    /** Sectors that a power loss may or may not keep. */
+    /** Counts the dirty sectors, each of which a power loss may keep or lose. */
     int dirtySectors() {
         int count = 0;
         for (int offset = 0; offset < size; offset += SECTOR) {
@@ -282,7 +285,7 @@ final class SimulatedContent {
         disk.putByte(offset, value);
     }
 
-    /** Takes back any subset of the 4-byte words that changed since {@code old}: a process that died in the middle of its stores. */
+    /** Reverts a random subset of the 4-byte words that differ from {@code old}, to simulate a process that died in the middle of its stores. */
     void tear(final SimulatedContent old, final SplittableRandom draw, final int mode) {
         final int end = (int)Math.min(size, old.size);
         for (int offset = 0; offset + Integer.BYTES <= end; offset += Integer.BYTES) {

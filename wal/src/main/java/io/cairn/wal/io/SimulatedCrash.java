@@ -1,16 +1,16 @@
 package io.cairn.wal.io;
 
 /**
- * The simulated machine lost power: thrown by the operation at which it failed and by every one after it. An error, so that no handler of the
- * code under test mistakes it for a failing disk.
+ * Signals that the simulated machine has lost power. It is thrown by the operation at which the power failed and by all later ones. It is an
+ * {@link Error}, so that the code under test does not handle it as a disk failure.
  */
 public final class SimulatedCrash extends Error {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Power is gone.
+     * Creates the error for a power loss.
      *
-     * @param operation number of the operation that did not happen.
+     * @param operation the number of the operation that did not take place.
      */
     public SimulatedCrash(final long operation) {
         super("simulated power loss at operation " + operation, null, false, false);

@@ -5,9 +5,7 @@ import org.agrona.MutableDirectBuffer;
 
 import java.nio.file.Path;
 
-/**
- * An open file of a {@link SimulatedStorageIo}. Dead after a crash of its process.
- */
+/** An open file of a {@link SimulatedStorageIo}. After a simulated crash of its process, any further I/O on it throws. */
 final class SimulatedFile implements StorageFile {
     private final SimulatedStorageIo io;
     private final int life;
@@ -26,7 +24,7 @@ final class SimulatedFile implements StorageFile {
         io.handleOpened(content);
     }
 
-    /** As on Windows. */
+    /** Makes this handle refuse to truncate a file while it is mapped, as Windows does. */
     SimulatedFile refusingToShortenMappings() {
         shortensMappings = false;
         return this;
@@ -72,7 +70,7 @@ final class SimulatedFile implements StorageFile {
     public void write(final long position, final DirectBuffer src, final int offset, final int length) {
         checkWritable();
         final StorageException failure = io.decide(SimulatedOperation.WRITE, path);
-        // A write that fails has often written something before: half of it here.
+        // A real failed write has often written part of its data, so an injected failure writes the first half.
         final int written = failure == null ? length : length / 2;
         final long newBytes = Math.max(0, SimulatedContent.pagesUp(position + written) - content.allocated());
         final boolean fits = io.hasRoom(path, newBytes);

@@ -4,9 +4,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/**
- * A file or a directory of the simulated disk. A directory's entries exist twice: as the process sees them and as the disk holds them.
- */
+/** A file or directory on the simulated disk. A directory holds its entries twice: as the process sees them and as they are on disk. */
 final class SimulatedInode {
     private final SimulatedContent content;
     private final TreeMap<String, SimulatedInode> entries;
@@ -34,7 +32,7 @@ final class SimulatedInode {
         return content;
     }
 
-    /** @return whether this file, or one below this directory, passes the test. */
+    /** Returns true if this file, or any file below this directory, satisfies the predicate. */
     boolean hasContent(final Predicate<SimulatedContent> test) {
         return isDirectory() ? entries.values().stream().anyMatch(child -> child.hasContent(test)) : test.test(content);
     }

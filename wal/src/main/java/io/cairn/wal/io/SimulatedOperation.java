@@ -1,52 +1,50 @@
 package io.cairn.wal.io;
 
-/**
- * What is asked of a {@link SimulatedStorageIo}. The changing ones are numbered: they are the crash points.
- */
+/** The operations of a {@link SimulatedStorageIo}. Mutating operations are numbered, and each of them is a possible crash point. */
 public enum SimulatedOperation {
-    /** A new file. */
+    /** Creating a file. */
     CREATE(true),
 
-    /** A new directory. */
+    /** Creating a directory. */
     MAKE_DIRECTORY(true),
 
-    /** {@link StorageFile#write}. */
+    /** A call of {@link StorageFile#write}. */
     WRITE(true),
 
-    /** {@link StorageFile#truncate}. */
+    /** A call of {@link StorageFile#truncate}. */
     TRUNCATE(true),
 
-    /** {@link StorageFile#allocate}. */
+    /** A call of {@link StorageFile#allocate}. */
     ALLOCATE(true),
 
-    /** {@link StorageFile#force}. */
+    /** An fsync of a file, by {@link StorageFile#force}. */
     FORCE(true),
 
-    /** {@link MappedRegion#force}. */
+    /** An msync of a mapped range, by {@link MappedRegion#force}. */
     FORCE_RANGE(true),
 
-    /** {@link StorageIo#rename}. */
+    /** A call of {@link StorageIo#rename}. */
     RENAME(true),
 
-    /** {@link StorageIo#delete}. */
+    /** A call of {@link StorageIo#delete}. */
     DELETE(true),
 
-    /** {@link StorageIo#link}. */
+    /** A call of {@link StorageIo#link}. */
     LINK(true),
 
-    /** {@link StorageIo#forceDirectory}. */
+    /** An fsync of a directory, by {@link StorageIo#forceDirectory}. */
     FORCE_DIRECTORY(true),
 
-    /** {@link StorageIo#open} of an existing file. */
+    /** A call of {@link StorageIo#open} for an existing file. */
     OPEN(false),
 
-    /** {@link StorageFile#read}. */
+    /** A call of {@link StorageFile#read}. */
     READ(false),
 
-    /** {@link StorageFile#map}. */
+    /** A call of {@link StorageFile#map}. */
     MAP(false),
 
-    /** {@link StorageIo#list}. */
+    /** A call of {@link StorageIo#list}. */
     LIST(false);
 
     private final boolean changing;
@@ -55,11 +53,7 @@ public enum SimulatedOperation {
         this.changing = changing;
     }
 
-    /**
-     * Does it change the disk or what a power loss leaves of it?
-     *
-     * @return true if it is a crash point.
-     */
+    /** Returns true if the operation changes the disk's contents or their durability, which makes it a crash point. */
     public boolean isChanging() {
         return changing;
     }

@@ -2,9 +2,7 @@ package io.cairn.wal.io;
 
 import org.agrona.concurrent.UnsafeBuffer;
 
-/**
- * A mapping of a {@link SimulatedFile}: a window on the simulated page cache.
- */
+/** A mapping of a {@link SimulatedFile}, which points directly into the simulated page cache. */
 final class SimulatedRegion implements MappedRegion {
     private final SimulatedFile file;
     private final SimulatedContent content;

@@ -8,24 +8,24 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * A file system in memory that can lose power, for tests and for simulation of the whole node. Deterministic: the same seed and the same calls
- * give the same states. One thread; no clock.
- * <p>
- * <b>Model.</b> A file has a page cache, which {@link StorageFile#map} hands out, and a disk image. A force copies the covered 4 KiB pages to the
- * disk. Entries of directories are on the disk only after {@link #forceDirectory}. A power loss keeps
+ * An in-memory file system that can lose power, for tests and for simulating an entire node. It is deterministic: the same seed and calls give the
+ * same states. It reads no clock and is not thread-safe.
+ *
+ * <p><b>Model.</b> Each file has a page cache, which {@link StorageFile#map} exposes, and a disk image. An fsync copies the 4 KiB pages that it
+ * covers to the disk image. Directory entries are guaranteed to be on disk only after {@link #forceDirectory}. A power loss keeps:
  * <ul>
- * <li>any subset of the un-forced 512-byte sectors, each whole (records longer than a sector are torn);</li>
- * <li>of un-forced changes of length the old one, the shortest or the new one, or something between; what was never written reads as zero;</li>
- * <li>of un-forced directory changes either a prefix of all, as a journal keeps, or a subset that respects the order of the changes of one name and
- * of one file.</li>
+ * <li>any subset of the unsynced 512-byte sectors, each atomically, so records that span sectors can be torn;</li>
+ * <li>for a file whose length change is unsynced, the old, the shortest or the new length, or one in between, with unwritten bytes reading as
+ * zero;</li>
+ * <li>either a prefix of the unsynced directory changes, as a journal would, or any subset that preserves their order per name and per file.</li>
  * </ul>
- * The death of a process keeps the page cache and all entries. Handles of an earlier life throw. A failed force leaves its pages readable and clean,
- * so that the next force succeeds and writes nothing, as ext4, XFS and Btrfs do.
- * <p>
- * <b>Use.</b> {@link #afterPowerLoss} and {@link #afterProcessCrash} leave this disk alone and return another one, so that one run of a workload
- * serves every crash point: take them in {@link #observer(OperationObserver)}, which is called before each changing operation, and between
- * operations. {@link #powerLoss} and {@link #processCrash} are the same in place. {@link #losePowerAt} throws {@link SimulatedCrash} from an
- * operation on. Close the disks that are not needed any more: their memory is reused.
+ * A process crash keeps the page cache and all directory entries. Handles from before a crash throw when used. A failed fsync leaves its pages
+ * readable but clean, so the next fsync succeeds without writing them, as on ext4, XFS and Btrfs.
+ *
+ * <p><b>Use.</b> {@link #afterPowerLoss} and {@link #afterProcessCrash} return a new disk and leave this one unchanged, so one run of a workload can
+ * test every crash point. Call them between operations, or from an {@link #observer(OperationObserver)}, which runs before each mutating operation.
+ * {@link #powerLoss} and {@link #processCrash} crash this disk in place. {@link #losePowerAt} makes operations throw {@link SimulatedCrash} from a
+ * given point on. Close disks that are no longer needed, so that their memory is reused.
  */
 public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private static final long NEVER = Long.MAX_VALUE;
@@ -33,7 +33,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     private final MemoryPool pool;
     private final SplittableRandom random;
-    /** Once for each handle. */
+    /** The contents of the open files, with one element per open handle. */
     private final List<SimulatedContent> openFiles = new ArrayList<>();
     private SimulatedTree tree = new SimulatedTree();
     private Map<Path, Integer> locks = new HashMap<>();
@@ -52,11 +52,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private boolean linksSupported = true;
     private boolean countsOpenFiles;
 
-    /**
-     * An empty disk.
-     *
-     * @param seed of everything that is drawn.
-     */
+    /** Creates an empty disk whose random choices derive from {@code seed}. */
     public SimulatedStorageIo(final long seed) {
         this(seed, new MemoryPool());
     }
@@ -66,176 +62,109 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         this.pool = pool;
     }
 
-    // ---------------------------------------------------------------- what tests see and set
+    // ---------------------------------------------------------------- test controls and inspection
 
-    /**
-     * How many changing operations there were: the number of the next crash point.
-     *
-     * @return a count.
-     */
+    /** Returns the number of mutating operations so far, which is also the number of the next crash point. */
     public long operations() {
         return operations;
     }
 
-    /**
-     * Sets who is told of each changing operation before it happens.
-     *
-     * @param value never null.
-     * @return this.
-     */
+    /** Sets the observer that is called before each mutating operation. It must not be null. */
     public SimulatedStorageIo observer(final OperationObserver value) {
         observer = value;
         return this;
     }
 
-    /**
-     * Sets what fails.
-     *
-     * @param value never null.
-     * @return this.
-     */
+    /** Sets the plan that decides which operations fail. It must not be null. */
     public SimulatedStorageIo faults(final FaultPlan value) {
         faults = value;
         return this;
     }
 
     /**
-     * Lets the power fail at a changing operation: it and every later one throws {@link SimulatedCrash} until {@link #powerLoss} or
-     * {@link #processCrash}.
+     * Schedules a power loss. The given mutating operation and all later operations throw {@link SimulatedCrash}, until {@link #powerLoss} or
+     * {@link #processCrash} is called.
      *
-     * @param operation number of the first one that does not happen.
-     * @return this.
+     * @param operation the number of the first operation that does not take place.
      */
     public SimulatedStorageIo losePowerAt(final long operation) {
         powerLossAt = operation;
         return this;
     }
 
-    /**
-     * Limits the disk.
-     *
-     * @param value bytes that files may occupy together.
-     * @return this.
-     */
+    /** Sets the disk's capacity: the total number of bytes that its files may occupy. */
     public SimulatedStorageIo capacityBytes(final long value) {
         capacityBytes = value;
         return this;
     }
 
-    /**
-     * Gives a directory a disk of its own, that is full by itself and takes nothing from the other one.
-     *
-     * @param dir   of the disk.
-     * @param value bytes that files below it may occupy together.
-     * @return this.
-     */
+    /** Mounts a separate volume of {@code value} bytes at {@code dir}. Files below that directory count only against this capacity. */
     public SimulatedStorageIo capacityBytes(final Path dir, final long value) {
         mount = dir;
         mountCapacityBytes = value;
         return this;
     }
 
-    /**
-     * Says whether a deleted file takes room until it is closed, as on a real disk.
-     *
-     * @param value false at first.
-     * @return this.
-     */
+    /** Sets whether a deleted file occupies space until it is closed, as on a real disk. Off by default. */
     public SimulatedStorageIo countsOpenFiles(final boolean value) {
         countsOpenFiles = value;
         return this;
     }
 
     /**
-     * Lets the kernel write back some dirty sectors, and commit some directory changes, before one changing operation of so many, so that contents
-     * that were overwritten before they were forced can survive.
+     * Enables background write-back, which persists some dirty sectors and directory changes at random. Data that is overwritten before its fsync can
+     * then still reach the disk.
      *
-     * @param oneOf 0 for never.
-     * @return this.
+     * @param oneOf write-back runs before one in this many mutating operations on average, or never if 0.
      */
     public SimulatedStorageIo writeBackOneOf(final int oneOf) {
         writeBackOneOf = oneOf;
         return this;
     }
 
-    /**
-     * Makes {@link #randomId} repeatable, on this disk and on those that its crashes leave.
-     *
-     * @param seed different for each disk.
-     * @return this.
-     */
+    /** Makes {@link #randomId} deterministic, on this disk and on the disks that its crashes produce. Use a different seed for each disk. */
     public SimulatedStorageIo seedIds(final long seed) {
         ids = new SplittableRandom(seed);
         return this;
     }
 
-    /**
-     * Says whether {@link #link} works.
-     *
-     * @param value false to refuse with {@link StorageException.Kind#UNSUPPORTED}.
-     * @return this.
-     */
+    /** Sets whether hard links are supported. If not, {@link #link} fails with {@link StorageException.Kind#UNSUPPORTED}. */
     public SimulatedStorageIo linksSupported(final boolean value) {
         linksSupported = value;
         return this;
     }
 
     /**
-     * This disk as one process on Windows sees it. An {@link AssertionError} reports an operation that Windows would refuse because its file is open
-     * or mapped. Take a new one after each crash.
-     *
-     * @return what Cairn uses on Windows, over this disk.
+     * Returns a view of this disk through the I/O layer that Cairn uses on Windows. An operation that Windows would refuse, because its file is open
+     * or mapped, throws {@link AssertionError}. The view represents one process, so create a new one after each crash.
      */
     public StorageIo onWindows() {
         return new WindowsStorageIo(new WindowsFileRules(this));
     }
 
-    /**
-     * Open files, regions and locks of the present life.
-     *
-     * @return a count, 0 when all was given back.
-     */
+    /** Returns the number of files, mappings and locks that were opened since the last crash and have not been closed. */
     public int openHandles() {
         return openFiles.size() + openRegions + locks.size();
     }
 
-    /**
-     * Every file on the disk as the process sees it.
-     *
-     * @return paths in order.
-     */
+    /** Returns the paths of all files that the process can see, in sorted order. */
     public List<Path> files() {
         final List<Path> paths = new ArrayList<>();
         tree.collect(paths);
         return paths;
     }
 
-    /**
-     * Length of a file.
-     *
-     * @param path of the file.
-     * @return in bytes.
-     */
+    /** Returns the length of a file in bytes, as the process sees it. */
     public long sizeOf(final Path path) {
         return tree.file(path).content().size();
     }
 
-    /**
-     * A hash of the names, lengths and bytes of a file or of everything below a directory.
-     *
-     * @param path that exists.
-     * @return equal for equal contents of the page cache.
-     */
+    /** Returns a hash of the names, lengths and cached contents of an existing file or directory tree. */
     public long fingerprint(final Path path) {
         return tree.find(path).fingerprint();
     }
 
-    /**
-     * The content of a file, whatever faults are set.
-     *
-     * @param path of the file.
-     * @return the bytes in the page cache; none if there is no such file.
-     */
+    /** Returns a file's contents from the page cache, bypassing injected faults, or an empty array if there is no such file. */
     public byte[] bytesOf(final Path path) {
         final SimulatedInode inode = tree.find(path);
         if (inode == null || inode.isDirectory()) {
@@ -246,79 +175,44 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return bytes;
     }
 
-    /**
-     * A byte of a file.
-     *
-     * @param path   of the file.
-     * @param offset of the byte.
-     * @return the byte in the page cache.
-     */
+    /** Returns one byte of a file from the page cache. */
     public byte byteAt(final Path path, final int offset) {
         return tree.file(path).content().cache().getByte(offset);
     }
 
-    /**
-     * Damages a byte, in the page cache and on the disk.
-     *
-     * @param path   of the file.
-     * @param offset of the byte.
-     * @param value  that stands there afterwards.
-     */
+    /** Injects corruption by overwriting one byte of a file, both in the page cache and on disk. */
     public void damage(final Path path, final int offset, final byte value) {
         tree.file(path).content().putDurable(offset, value);
     }
 
     /**
-     * Lets sectors fail whenever they are read, and with them their pages, until those are written as a whole. What stood there is gone. Through a
-     * mapping, where touching them would end the process, they show rubbish.
-     *
-     * @param path   of the file.
-     * @param offset of the first byte.
-     * @param length in bytes.
+     * Injects bad sectors. The pages that overlap the byte range lose their contents and fail every read until they are entirely overwritten. Through
+     * a mapping, where a real process would crash, they read as garbage.
      */
     public void damageUnreadable(final Path path, final int offset, final int length) {
         tree.file(path).content().makeUnreadable(offset, length);
     }
 
-    /**
-     * Did anybody store through a mapping where a sector cannot be read? That would have ended the process.
-     *
-     * @param path of the file.
-     * @return true if so.
-     */
+    /** Returns true if an unreadable page of the file was modified through a mapping, which would have crashed a real process. */
     public boolean isUnreadableTouched(final Path path) {
         return tree.file(path).content().isUnreadableTouched();
     }
 
-    /**
-     * Cuts or extends a file, durably: damage, not an operation.
-     *
-     * @param path      of the file.
-     * @param sizeBytes its length afterwards.
-     */
+    /** Injects damage by durably changing a file's length. This does not count as an operation. */
     public void damageSize(final Path path, final long sizeBytes) {
         final SimulatedContent content = tree.file(path).content();
         content.resize(sizeBytes);
         content.force();
     }
 
-    /**
-     * Makes a file vanish, durably: damage, not an operation.
-     *
-     * @param path of the file.
-     */
+    /** Injects damage by durably removing a file. This does not count as an operation. */
     public void damageByLoss(final Path path) {
         final SimulatedInode directory = tree.directory(path.getParent());
         directory.entries().remove(SimulatedTree.name(path));
         directory.durableEntries().remove(SimulatedTree.name(path));
     }
 
-    /**
-     * Exchanges two files, durably: damage, not an operation.
-     *
-     * @param a path of one.
-     * @param b path of the other.
-     */
+    /** Injects damage by durably swapping two files. This does not count as an operation. */
     public void damageBySwap(final Path a, final Path b) {
         final SimulatedInode fileA = tree.file(a);
         final SimulatedInode fileB = tree.file(b);
@@ -328,11 +222,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         tree.directory(b.getParent()).durableEntries().put(SimulatedTree.name(b), fileA);
     }
 
-    /**
-     * How much a power loss has to choose from.
-     *
-     * @return un-forced sectors and directory changes.
-     */
+    /** Returns the number of unsynced sectors and directory changes, each of which a power loss may keep or lose. */
     public int unforced() {
         int count = tree.pendingChanges();
         for (final Path path : files()) {
@@ -344,10 +234,10 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     // ---------------------------------------------------------------- crashes
 
     /**
-     * The disk as a power loss at this moment leaves it. This one is not touched.
+     * Returns a new disk in a state that a power loss could leave at this moment. It has a new boot id, and no open handles or fault plan. This disk
+     * is unchanged.
      *
-     * @param seed of what survives.
-     * @return another disk with no handles, no faults, a new boot id.
+     * @param seed determines which unsynced data survives.
      */
     public SimulatedStorageIo afterPowerLoss(final long seed) {
         final SplittableRandom draw = new SplittableRandom(seed);
@@ -358,11 +248,10 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
-     * The disk as a volume that is detached and attached again leaves it: as after a power loss, but the machine has not rebooted. This one is not
-     * touched.
+     * Returns a new disk as if the volume had been detached and reattached. Unsynced data is lost as by {@link #afterPowerLoss}, but the boot id
+     * stays the same. This disk is unchanged.
      *
-     * @param seed of what survives.
-     * @return another disk with no handles, no faults, the same boot id.
+     * @param seed determines which unsynced data survives.
      */
     public SimulatedStorageIo afterLostPages(final long seed) {
         final SimulatedStorageIo after = afterPowerLoss(seed);
@@ -371,9 +260,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
-     * The disk as the death of this process leaves it: everything that was written or stored is there, forced or not. This one is not touched.
-     *
-     * @return another disk with no handles, no faults, the same boot id.
+     * Returns a new disk in the state that a process crash leaves: all written data is visible, whether fsynced or not. It has the same boot id, and
+     * no open handles or fault plan. This disk is unchanged.
      */
     public SimulatedStorageIo afterProcessCrash() {
         final SimulatedStorageIo after = successor();
@@ -381,11 +269,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return after;
     }
 
-    /**
-     * As {@link #afterProcessCrash()} followed by {@link #close()}, but moves the files instead of copying them.
-     *
-     * @return another disk with no handles, no faults, the same boot id.
-     */
+    /** Works like {@link #afterProcessCrash()} followed by {@link #close()}, but moves the files to the new disk instead of copying them. */
     public SimulatedStorageIo handOverAfterProcessCrash() {
         final SimulatedStorageIo after = successor();
         tree.forEachContent(SimulatedContent::regionsDied);
@@ -396,12 +280,10 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
-     * The disk as the death of this process leaves it in the middle of its stores: of the 4-byte words that changed in mapped files since
-     * {@code before} was taken with {@link #afterProcessCrash()}, any subset is there.
+     * Returns a new disk as if the process had died in the middle of its stores: only a random subset of the changed 4-byte words is present.
      *
-     * @param before the disk before the stores.
-     * @param seed   of what is there.
-     * @return another disk.
+     * @param before a copy of this disk from {@link #afterProcessCrash()}, taken before the stores.
+     * @param seed determines which words are present.
      */
     public SimulatedStorageIo afterTornStores(final SimulatedStorageIo before, final long seed) {
         final SplittableRandom draw = new SplittableRandom(seed);
@@ -417,24 +299,20 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /**
-     * Loses power in place: handles die.
+     * Simulates a power loss on this disk, which invalidates all open handles.
      *
-     * @param seed of what survives.
+     * @param seed determines which unsynced data survives.
      */
     public void powerLoss(final long seed) {
         adopt(afterPowerLoss(seed));
     }
 
-    /**
-     * Kills the process in place: handles die, the page cache stays.
-     */
+    /** Simulates a process crash on this disk, which invalidates all open handles and keeps the page cache. */
     public void processCrash() {
         adopt(afterProcessCrash());
     }
 
-    /**
-     * Gives the memory back for other disks. Nothing of this one may be used afterwards.
-     */
+    /** Returns this disk's memory to the pool for other disks. The disk and its handles must not be used afterwards. */
     @Override
     public void close() {
         tree.giveBack();
@@ -577,14 +455,14 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return freeBytes(dir);
     }
 
-    // ---------------------------------------------------------------- for the handles
+    // ---------------------------------------------------------------- called by files and regions
 
     boolean isFile(final Path path) {
         final SimulatedInode inode = tree.find(path);
         return inode != null && !inode.isDirectory();
     }
 
-    /** @return whether the file, or one below the directory, is open or mapped. */
+    /** Returns true if the file, or any file below the directory, is open or mapped. */
     boolean isInUse(final Path path) {
         final SimulatedInode inode = tree.find(path);
         return inode != null && inode.hasContent(content -> content.isMapped() || openFiles.contains(content));
@@ -598,7 +476,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return random;
     }
 
-    /** Counting the used bytes walks the whole tree, so it is skipped on a disk that is larger than any simulation's memory. */
+    /** Returns true if {@code bytes} more bytes fit. Counting the used bytes walks the entire tree, so it is skipped on a disk too large to fill. */
     boolean hasRoom(final Path path, final long bytes) {
         return bytes <= 0 || mount == null && capacityBytes >= DEFAULT_CAPACITY_BYTES || bytes <= freeBytes(path);
     }
@@ -657,7 +535,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         }
     }
 
-    // ---------------------------------------------------------------- inside
+    // ---------------------------------------------------------------- internals
 
     private SimulatedStorageIo successor() {
         final SimulatedStorageIo after = new SimulatedStorageIo(operations, pool);

@@ -9,9 +9,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/**
- * The directories of a simulated disk and the changes of their entries that the disk does not hold yet, in order.
- */
+/** The directory tree of a simulated disk, and the ordered list of directory changes that are not durable yet. */
 final class SimulatedTree {
     private final SimulatedInode root;
     private final List<DirectoryChange> pending = new ArrayList<>();
@@ -68,7 +66,7 @@ final class SimulatedTree {
         return pending.size();
     }
 
-    /** Makes the entries of one directory durable, and what they depend on. */
+    /** Simulates an fsync of a directory: its pending changes become durable, along with the earlier changes that they depend on. */
     void commit(final SimulatedInode directory) {
         final boolean[] chosen = new boolean[pending.size()];
         for (int i = 0; i < chosen.length; i++) {
@@ -77,26 +75,30 @@ final class SimulatedTree {
         commit(chosen);
     }
 
-    /** What a journal that commits now and then may hold. */
+    /** Makes a random prefix of the pending changes durable, as a periodic journal commit would. */
     void commitPrefix(final SplittableRandom draw) {
         final boolean[] chosen = new boolean[pending.size()];
         Arrays.fill(chosen, 0, draw.nextInt(chosen.length + 1), true);
         commit(chosen);
     }
 
-    /** The same tree with the same pending changes and copies of all files. */
+    /** Returns a deep copy of the tree, including file contents and pending changes. */
     SimulatedTree copy() {
         return copy(true);
     }
 
-    /** The tree that the disk holds after a power loss. */
+    /** Returns a random one of the trees that a power loss could leave on disk. */
     SimulatedTree afterPowerLoss(final SplittableRandom draw, final SectorSurvival survival) {
         final SimulatedTree onDisk = copy(false);
         onDisk.commitSome(draw);
         return new SimulatedTree(survivor(onDisk.root, draw, survival, new IdentityHashMap<>()));
     }
 
-    /** @param open files that count even if they were deleted. */
+    /**
+     * Returns the bytes allocated to all files in the tree.
+     *
+     * @param open the open files, which count even if they have been deleted.
+     */
     long usedBytes(final List<SimulatedContent> open) {
         final Map<SimulatedContent, Boolean> seen = new IdentityHashMap<>();
         long sum = usedBytes(root, seen);
@@ -106,7 +108,7 @@ final class SimulatedTree {
         return sum;
     }
 
-    /** Below a directory, which may be missing. */
+    /** Returns the bytes allocated to the files below a directory, or 0 if it does not exist. */
     long usedBytes(final Path dir) {
         final SimulatedInode inode = find(dir);
         return inode == null ? 0 : usedBytes(inode, new IdentityHashMap<>());
@@ -116,7 +118,7 @@ final class SimulatedTree {
         forEachContent(SimulatedContent::giveBack);
     }
 
-    /** Once for each file that the process or the disk has an entry of. */
+    /** Runs an action once for each file that has a directory entry, whether visible to the process or only on disk. */
     void forEachContent(final Consumer<SimulatedContent> action) {
         forEachContent(root, action, new IdentityHashMap<>());
     }
@@ -156,7 +158,7 @@ final class SimulatedTree {
         return path.getFileName().toString();
     }
 
-    /** A prefix of the changes, or any subset that keeps their order. */
+    /** Makes a random selection of the pending changes durable: either a prefix, or any subset that respects their dependencies. */
     private void commitSome(final SplittableRandom draw) {
         if (draw.nextBoolean()) {
             commitPrefix(draw);

@@ -2,35 +2,34 @@ package io.cairn.wal.io;
 
 import java.nio.file.Path;
 
-/**
- * A file operation that failed. The message says what was tried, on which path, why it failed, and what to do where that is known.
- */
+/** Thrown if a file operation fails. The message gives the path, the operation, the cause and, if known, the remedy. */
 public final class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * What went wrong, in terms that a caller can act on.
-     */
+    /** The category of a failure, on which a caller can base its handling. */
     public enum Kind {
-        /** The disk or the quota is full. */
+        /** The disk is full or the quota is exceeded. */
         NO_SPACE,
 
-        /** The device or the file system refused (EIO and the like). */
+        /** The device or file system reported an error, such as EIO. */
         IO,
 
-        /** There is no such file or directory. */
+        /** The file or directory does not exist. */
         NOT_FOUND,
 
-        /** The file is there already, or a directory is not empty. */
+        /** The file already exists, or a directory is not empty. */
         EXISTS,
 
-        /** A live process holds the directory. */
+        /** A running process has locked the directory. */
         LOCKED,
 
-        /** This file system or platform cannot do it. */
+        /** The file system or platform does not support the operation. */
         UNSUPPORTED,
 
-        /** Stored bytes are wrong, or a read error has lasted through {@link ReadRetry}. No other kind of failed read shows damage. */
+        /**
+         * The stored data is corrupt, or a media error has persisted through {@link ReadRetry}. A failed read of any other kind does not prove
+         * damage.
+         */
         DAMAGED
     }
 
@@ -38,23 +37,18 @@ public final class StorageException extends RuntimeException {
     private final transient Path path;
 
     /**
-     * A failed operation.
+     * Creates an exception for a failed operation on {@code path}.
      *
-     * @param kind    of failure.
-     * @param path    it was tried on.
-     * @param message what was tried and why it failed; the path is put before it.
+     * @param message the operation and why it failed. The path is prepended to it.
      */
     public StorageException(final Kind kind, final Path path, final String message) {
         this(kind, path, message, null);
     }
 
     /**
-     * A failed operation with its cause.
+     * Creates an exception for a failed operation on {@code path}, with a cause that may be null.
      *
-     * @param kind    of failure.
-     * @param path    it was tried on.
-     * @param message what was tried and why it failed; the path is put before it.
-     * @param cause   may be null.
+     * @param message the operation and why it failed. The path is prepended to it.
      */
     public StorageException(final Kind kind, final Path path, final String message, final Throwable cause) {
         super(path + ": " + message, cause);
@@ -62,20 +56,12 @@ public final class StorageException extends RuntimeException {
         this.path = path;
     }
 
-    /**
-     * What went wrong.
-     *
-     * @return the kind of failure.
-     */
+    /** Returns the category of the failure. */
     public Kind kind() {
         return kind;
     }
 
-    /**
-     * Where it went wrong.
-     *
-     * @return the path, null only after deserialisation.
-     */
+    /** Returns the path on which the operation failed. It is null only after deserialisation. */
     public Path path() {
         return path;
     }

@@ -8,48 +8,30 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * One open file. Positions and lengths are bytes. Every failure is a {@link StorageException}. One owner thread, but {@link #force} may run beside
- * reads, writes and stores through a mapping.
+ * An open file. All positions and lengths are in bytes, and failures are thrown as {@link StorageException}. One thread owns the file unless a method
+ * says otherwise, but {@link #force} may run concurrently with reads, writes and stores through a mapping.
  */
 public interface StorageFile extends AutoCloseable {
-    /**
-     * Where the file was when it was opened.
-     *
-     * @return its path.
-     */
+    /** Returns the path with which the file was opened, even if the file has been renamed since. */
     Path path();
 
-    /**
-     * The length of the file.
-     *
-     * @return in bytes.
-     */
+    /** Returns the length of the file in bytes. */
     long size();
 
-    /**
-     * Cuts the file, or extends it with a hole.
-     *
-     * @param sizeBytes the length afterwards.
-     */
+    /** Sets the file's length, either truncating it or extending it with a hole. */
     void truncate(long sizeBytes);
 
     /**
-     * Reads up to {@code length} bytes.
+     * Reads up to {@code length} bytes at a file position into {@code dst} at {@code offset}.
      *
-     * @param position in the file.
-     * @param dst      receives the bytes.
-     * @param offset   in {@code dst}.
-     * @param length   at most so many.
-     * @return how many were read, -1 at the end of the file.
+     * @return the number of bytes read, or -1 at the end of the file.
      */
     int read(long position, MutableDirectBuffer dst, int offset, int length);
 
     /**
-     * Reads into a buffer, from its position to its limit. Any thread, whatever else is done with the file.
+     * Reads from a file position into a buffer's remaining space, and advances the buffer's position. Any thread may call this at any time.
      *
-     * @param position in the file.
-     * @param dst      receives the bytes; its position moves behind them.
-     * @return how many were read, -1 at the end of the file.
+     * @return the number of bytes read, or -1 at the end of the file.
      */
     default int read(final long position, final ByteBuffer dst) {
         final int start = dst.position();
@@ -59,11 +41,8 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
-     * Does nothing.
+     * Reads nothing and always returns false, so the caller must use {@link #read(long, ByteBuffer)}.
      *
-     * @param position in the file.
-     * @param dst      unchanged.
-     * @return false: the caller has to {@link #read(long, ByteBuffer) read}.
      * @deprecated reads are no longer polled.
      */
     @Deprecated
@@ -72,52 +51,39 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
-     * Tries to fill a buffer without using the system's page cache, where the file system and the alignment allow it.
+     * Tries to fill a buffer with direct I/O, which bypasses the page cache. The file may be reopened by its path, so it must not have been replaced.
      *
-     * @param position in a file that no other file replaces under its name; a multiple of 4,096, like the length and the address of the buffer.
-     * @param dst      filled from its position to its limit, neither of which moves.
-     * @return false if the caller has to {@link #read(long, ByteBuffer) read}, which also reports errors and the end of the file.
+     * @param position the file position. It, the length and the buffer's address must be multiples of 4,096.
+     * @param dst the buffer to fill from its position to its limit, neither of which changes.
+     * @return false if the caller must use {@link #read(long, ByteBuffer)} instead, which also reports errors and the end of the file.
      */
     default boolean tryReadUncached(final long position, final ByteBuffer dst) {
         return false;
     }
 
     /**
-     * Asks the system to read a range into its cache, and does not wait. A hint, which may be ignored. Any thread.
-     *
-     * @param position in a file whose length no longer changes.
-     * @param length   of the range.
+     * Asks the system to read a range into the page cache, without waiting. This is only a hint. The file's length must no longer change. Any thread
+     * may call this.
      */
     default void prefetch(final long position, final int length) {
     }
 
     /**
-     * Writes zeros in pieces so large that the system can cache them in large folios, which cost less to map, write back and free than single
-     * pages. Throws as a write does.
+     * Zeroes a range with writes big enough for the system to cache them in large folios, which are cheaper to map, write back and free than single
+     * pages. Errors are thrown as for a write.
      *
-     * @param position in the file.
-     * @param length   of the range.
-     * @return false if this file has nothing to gain, and wrote nothing.
+     * @return false if this implementation would not benefit and has written nothing.
      */
     default boolean cacheZeros(final long position, final int length) {
         return false;
     }
 
-    /**
-     * Writes all {@code length} bytes, or throws.
-     *
-     * @param position in the file; the file grows when needed.
-     * @param src      the bytes.
-     * @param offset   in {@code src}.
-     * @param length   how many.
-     */
+    /** Writes all {@code length} bytes of {@code src} from {@code offset} on at a file position, extending the file if necessary, or throws. */
     void write(long position, DirectBuffer src, int offset, int length);
 
     /**
-     * Writes a buffer from its position to its limit, or throws. Any thread, whatever else is done with the file.
-     *
-     * @param position in the file; the file grows when needed.
-     * @param src      the bytes; its position moves behind them.
+     * Writes all of a buffer's remaining bytes at a file position, or throws. It extends the file if necessary, and advances the buffer's position.
+     * Any thread may call this at any time.
      */
     default void write(final long position, final ByteBuffer src) {
         write(position, new UnsafeBuffer(src), src.position(), src.remaining());
@@ -125,44 +91,34 @@ public interface StorageFile extends AutoCloseable {
     }
 
     /**
-     * As {@link #write(long, DirectBuffer, int, int)}, but bypasses the system's page cache where the file system and the alignment allow it. The
-     * bytes are durable only after {@link #force}.
-     *
-     * @param position in the file, best a multiple of 4,096, like the length and the address of the bytes.
-     * @param src      the bytes.
-     * @param offset   in {@code src}.
-     * @param length   how many.
+     * Works like {@link #write(long, DirectBuffer, int, int)}, but uses direct I/O if the file system supports it and the position, length and buffer
+     * address are multiples of 4,096. The data is still durable only after {@link #force}.
      */
     default void writeUncached(final long position, final DirectBuffer src, final int offset, final int length) {
         write(position, src, offset, length);
     }
 
     /**
-     * Makes the file's bytes durable, those stored through a mapping included, and the length (fdatasync). A failure is final: never retry.
+     * Makes the file's contents and length durable with {@code fdatasync}, including stores through a mapping. Never retry after a failure, because
+     * the kernel marks the pages clean.
      */
     void force();
 
     /**
-     * Allocates blocks for the first {@code lengthBytes} and extends the file to that length, so that a full disk shows here, as
-     * {@link StorageException.Kind#NO_SPACE}, and not as a SIGBUS of a later store. New bytes read as zero; existing ones stay.
-     *
-     * @param lengthBytes how much of the file must have blocks.
+     * Allocates blocks for the first {@code lengthBytes} bytes, extending the file if necessary. A full disk then fails here with
+     * {@link StorageException.Kind#NO_SPACE}, instead of causing a SIGBUS on a later store. New bytes read as zero, and existing bytes are kept.
      */
     void allocate(long lengthBytes);
 
     /**
-     * Maps a range that lies wholly inside the file.
+     * Maps a range that lies entirely inside the file. The caller must keep the file open for as long as it uses the region.
      *
-     * @param position    in the file, a multiple of 4,096.
-     * @param lengthBytes of the region.
-     * @param writable    false for a region that must not be stored to.
-     * @return the region; it outlives {@link #close()} of the file only if the caller keeps the file open.
+     * @param position the start of the range, a multiple of 4,096.
+     * @param writable false for a read-only mapping.
      */
     MappedRegion map(long position, int lengthBytes, boolean writable);
 
-    /**
-     * Closes the file. Closing twice is harmless.
-     */
+    /** Closes the file. Closing again has no effect. */
     @Override
     void close();
 }

@@ -5,152 +5,87 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The only way to the file system: log, stable store, snapshots and scratch files all go through it, so that a test can put a simulated disk in its
- * place and inject every fault of the fault model.
- * <p>
- * Directory operations (create, rename, link, delete) survive a power loss only after {@link #forceDirectory(Path)} of the directory they changed.
- * Every failure is an unchecked {@link StorageException}. Each implementation says whether threads may share it; {@link MappedStorageIo} may.
+ * The file system abstraction that the log, the hard state, snapshots and scratch files all use. A test can substitute a simulated disk and inject
+ * every fault of the fault model.
+ *
+ * <p>A create, rename, link or delete is guaranteed to survive a power loss only after {@link #forceDirectory(Path)} on the directory that it
+ * changed. Failures are thrown as the unchecked {@link StorageException}. Thread safety depends on the implementation; {@link MappedStorageIo} is
+ * thread-safe.
  */
 public interface StorageIo {
-    /**
-     * Creates a directory and its missing parents, and makes their entries durable.
-     *
-     * @param dir to create; nothing happens if it is there.
-     */
+    /** Durably creates a directory and any missing parents. Does nothing if the directory exists. */
     void createDirectories(Path dir);
 
-    /**
-     * Has files that are made in a directory from now on overwritten in place, where the file system would write elsewhere and need room for that.
-     *
-     * @param dir an existing directory.
-     */
+    /** Disables copy-on-write for files created in an existing directory from now on, so that overwriting them needs no new disk space. */
     default void overwriteInPlace(final Path dir) {
-        // Most file systems do.
+        // Most file systems already overwrite in place.
     }
 
-    /**
-     * Is there a file or directory?
-     *
-     * @param path to look for.
-     * @return true if there is one.
-     */
+    /** Returns true if a file or directory exists at the path. */
     boolean exists(Path path);
 
-    /**
-     * The names in a directory.
-     *
-     * @param dir to list.
-     * @return plain names in ascending order; empty when the directory is missing.
-     */
+    /** Returns the file names in a directory in ascending order, or an empty list if the directory does not exist. */
     List<String> list(Path dir);
 
-    /**
-     * Opens a file.
-     *
-     * @param path of the file.
-     * @param mode how.
-     * @return the open file.
-     */
+    /** Opens or creates a file, as {@code mode} specifies. */
     StorageFile open(Path path, OpenMode mode);
 
-    /**
-     * Renames atomically and replaces what was at {@code to}.
-     *
-     * @param from the present path.
-     * @param to   the path afterwards, on the same file system.
-     */
+    /** Atomically renames a file or directory, replacing any file at {@code to}. Both paths must be on the same file system. */
     void rename(Path from, Path to);
 
-    /**
-     * Deletes a file or an empty directory.
-     *
-     * @param path to delete.
-     */
+    /** Deletes a file or an empty directory. */
     void delete(Path path);
 
     /**
-     * Gives an existing file a second name.
+     * Creates a hard link to an existing file.
      *
-     * @param existing the file.
-     * @param link     its new, additional name.
-     * @throws StorageException of kind {@link StorageException.Kind#UNSUPPORTED} where the file system has no hard links.
+     * @throws StorageException of kind {@link StorageException.Kind#UNSUPPORTED} if the file system has no hard links.
      */
     void link(Path existing, Path link);
 
-    /**
-     * Makes the entries of a directory durable.
-     *
-     * @param dir whose entries changed.
-     */
+    /** Fsyncs a directory, which makes changes to its entries durable. */
     void forceDirectory(Path dir);
 
     /**
-     * Claims a directory for this process.
+     * Takes an exclusive lock on an existing directory, without waiting.
      *
-     * @param dir an existing directory.
-     * @return the claim.
-     * @throws StorageException of kind {@link StorageException.Kind#LOCKED}, with the process id of the holder, when a live process has it.
+     * @throws StorageException of kind {@link StorageException.Kind#LOCKED} if a running process holds the lock. The message gives its process id.
      */
     DirectoryLock lock(Path dir);
 
-    /**
-     * Has a live process claimed a directory? Changes nothing, and is in nobody's way.
-     *
-     * @param dir an existing directory.
-     * @return its process id, or null.
-     */
+    /** Returns the id of the running process that has locked a directory, or null if it is not locked. This modifies nothing and keeps no lock. */
     String lockHolder(Path dir);
 
-    /**
-     * Identifies the boot of the machine: equal values mean that no power loss came between.
-     *
-     * @return an opaque name, never empty.
-     */
+    /** Returns an opaque, non-empty id of the machine's current boot. If two calls return the same id, there was no power loss between them. */
     String bootId();
 
-    /**
-     * What can still be written to the file system of a directory.
-     *
-     * @param dir an existing directory.
-     * @return in bytes.
-     */
+    /** Returns the number of bytes that can still be written to the file system that holds an existing directory. */
     long usableSpaceBytes(Path dir);
 
     /**
-     * Asks the system to drop the clean, unmapped pages of a range from its cache. A hint, which never fails.
-     *
-     * @param file     a file.
-     * @param position of the range.
-     * @param length   of the range; 0 or less for none.
+     * Asks the system to drop the clean, unmapped pages of a file range from the page cache. This is only a hint and never fails. A length of 0 or
+     * less selects nothing.
      */
     default void evict(final Path file, final long position, final long length) {
     }
 
     /**
-     * How much of a file could be overwritten without allocating blocks.
-     *
-     * @param file a file.
-     * @return its length; 0 where the file system writes elsewhere, or that is unknown.
+     * Returns how many bytes of a file can be overwritten without allocating blocks. That is the file's length, or 0 if the file system is or may be
+     * copy-on-write.
      */
     default long reusableBytes(final Path file) {
         return 0;
     }
 
     /**
-     * Whether nobody would see a file change.
-     *
-     * @param file a file.
-     * @return true if it has one name, and no process has it open or mapped, this one included; false if that is unknown.
+     * Returns true if a file has only one hard link and no process, including this one, has it open or mapped, so that no reader would see it change.
+     * Returns false if that cannot be determined.
      */
     default boolean isUnshared(final Path file) {
         return false;
     }
 
-    /**
-     * Draws an id for a log or a history. A simulated disk may seed it.
-     *
-     * @return a positive random number.
-     */
+    /** Returns a positive random id for a log or a history. A simulated disk may make these ids deterministic. */
     default long randomId() {
         return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     }

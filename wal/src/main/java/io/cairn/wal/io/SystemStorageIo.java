@@ -20,10 +20,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The calls of the operating system behind {@link MappedStorageIo}: files and mappings through {@link FileChannel}; {@code fallocate} and
- * {@code madvise} through {@link PosixMemory}, or not at all without native code.
- * <p>
- * Any thread. No state but the locks of the process.
+ * The operating system calls that underlie {@link MappedStorageIo}. Files and mappings use {@link FileChannel}. {@code fallocate} and {@code madvise}
+ * use {@link PosixMemory}, and are skipped without native code.
+ *
+ * <p>Thread-safe. The only state is the process's directory locks.
  */
 final class SystemStorageIo implements StorageIo {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
@@ -32,7 +32,7 @@ final class SystemStorageIo implements StorageIo {
 
     @Override
     public void createDirectories(final Path dir) {
-        // Whoever stores anything comes here first, with or without the engine.
+        // Check the platform here, because everything that stores data calls this method first, with or without the engine.
         final String unsupported = Platform.problem();
         if (unsupported != null) {
             throw new StorageException(StorageException.Kind.UNSUPPORTED, dir, unsupported);
@@ -57,9 +57,9 @@ final class SystemStorageIo implements StorageIo {
     }
 
     /**
-     * Btrfs gives overwritten data new blocks, so that a disk which others fill has no room for what was allocated long before, and a store through a
-     * mapping ends the process. The attribute that keeps it from that is set for new files of the directory; where the command is missing, or the
-     * directory is not this user's, {@code cairn doctor} says what that means.
+     * Runs {@code chattr +C} on a Btrfs directory, which disables copy-on-write for its new files. Otherwise overwriting preallocated data needs new
+     * blocks, and on a full disk a store through a mapping crashes the process. If the command is missing or another user owns the directory,
+     * {@code cairn doctor} explains the consequences.
      */
     @Override
     public void overwriteInPlace(final Path dir) {
@@ -72,13 +72,13 @@ final class SystemStorageIo implements StorageIo {
                 }
             }
         } catch (final IOException missing) {
-            // As it was without.
+            // This is best effort: the directory simply stays copy-on-write.
         } catch (final InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** Unlike {@link Files#exists}, this does not take a path that cannot be looked up for a missing one. */
+    /** Unlike {@link Files#exists}, this throws if the lookup fails, instead of reporting the path as missing. */
     @Override
     public boolean exists(final Path path) {
         try {
@@ -188,7 +188,9 @@ final class SystemStorageIo implements StorageIo {
         return bootId(BOOT_ID);
     }
 
-    /** Where it cannot be read nobody can say that the power stayed on, but for as long as this process lives. */
+    /**
+     * Reads the kernel's boot id. If it is unavailable, returns an id unique to this process, so that every restart counts as a possible power loss.
+     */
     static String bootId(final Path file) {
         try {
             final String id = Files.readString(file).trim();
@@ -222,7 +224,7 @@ final class SystemStorageIo implements StorageIo {
 
     @Override
     public long usableSpaceBytes(final Path dir) {
-        // Finding the file store reads the table of mounts. It is needed only to tell a full volume from an error.
+        // Look up the file store, which reads the mount table, only if the result is 0. That value can mean either a full volume or an error.
         final long bytes = dir.toFile().getUsableSpace();
         try {
             return bytes > 0 ? bytes : Files.getFileStore(dir).getUsableSpace();

@@ -4,7 +4,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A region that tells its owner when it has been unmapped. It passes on no optional hints, which only Linux takes. */
+/** Wraps a region and runs a callback after it has been unmapped. It does not forward the optional hint methods, which work only on Linux. */
 final class WatchedRegion implements MappedRegion {
     private final MappedRegion region;
     private final Runnable onUnmapped;

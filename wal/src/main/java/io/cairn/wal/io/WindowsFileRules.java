@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A simulated disk with the strictest rules of Windows: nothing that is open or mapped can be renamed, replaced or deleted, nor can a directory above
- * it be renamed, and a mapped file cannot be shortened. A violation is a bug, so it throws an {@link AssertionError} and changes nothing.
+ * Enforces the strictest Windows rules on a simulated disk. An open or mapped file cannot be renamed, replaced or deleted, and no directory above it
+ * can be renamed. A mapped file cannot be truncated. A violation is a bug, so it throws {@link AssertionError} and changes nothing.
  */
 final class WindowsFileRules implements StorageIo {
     private final SimulatedStorageIo disk;
@@ -34,7 +34,7 @@ final class WindowsFileRules implements StorageIo {
 
     @Override
     public void delete(final Path path) {
-        // The disk refuses a directory that is not empty.
+        // Directories need no check here, because the simulated disk refuses to delete one that is not empty.
         if (disk.isFile(path)) {
             requireUnused(path, "delete");
         }

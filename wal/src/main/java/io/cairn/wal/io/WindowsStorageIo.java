@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Renames and deletes files that this process is using, on a system that refuses to.
+ * Emulates renaming and deleting files that this process has open or mapped, which Windows does not allow.
  * <ul>
- * <li>An open file is closed, renamed and opened again, unnoticed by its users. The same happens when its directory is renamed.</li>
- * <li>An open file that is deleted gets a hidden name until it is closed. It moves up when its directory is deleted.</li>
- * <li>A mapped file cannot move. Its rename or delete becomes a {@link PendingRename}, and is completed when it is unmapped.</li>
+ * <li>An open file is transparently closed, renamed and reopened. The same happens if its directory is renamed.</li>
+ * <li>An open file that is deleted gets a hidden name until it is closed. If its directory is deleted, it moves to the parent directory.</li>
+ * <li>A mapped file cannot move. Its rename or delete becomes a {@link PendingRename}, which is completed once the file is unmapped.</li>
  * </ul>
- * Crash: each rename or delete is still one atomic change of a directory. The next process that locks the directory, or one above it, completes the
- * pending renames and deletes the hidden files. A process that only reads follows the markers.
- * <p>
- * Any thread. This object's monitor guards the names; reads and writes do not take it.
+ * Crash argument. Each rename or delete is still a single atomic directory change. The next process that locks the directory, or a directory above
+ * it, completes the pending renames and deletes the hidden files. A process that only reads follows the marker files.
+ *
+ * <p>Thread-safe. This object's monitor guards the file names, and reads and writes do not acquire it.
  */
 final class WindowsStorageIo implements StorageIo {
     private static final String HIDDEN_SUFFIX = ".cairn-deleted";
@@ -49,7 +49,10 @@ final class WindowsStorageIo implements StorageIo {
         return locked.stream().anyMatch(path::startsWith);
     }
 
-    /** @return where the system has the file of that name, or would create it; null if a file that has another name is still there. */
+    /**
+     * Returns the path at which the operating system stores, or would create, the file that Cairn knows by {@code path}. Returns null if that path is
+     * still occupied by a file with a pending rename or delete.
+     */
     private Path stored(final Path path) {
         final Path name = absolute(path);
         completeUnmapped(name.getParent());
@@ -116,7 +119,7 @@ final class WindowsStorageIo implements StorageIo {
         defer(new PendingRename(stored, to.getFileName().toString()));
     }
 
-    /** Renames a file or a directory, and the handles follow. */
+    /** Renames a file or directory, closing the affected handles first and reopening them at their new paths. */
     private void move(final Path from, final Path to) {
         final List<MovableFile> moving = handles.stream().filter(handle -> !handle.isMapped() && handle.stored().startsWith(from)).toList();
         try {
@@ -172,7 +175,7 @@ final class WindowsStorageIo implements StorageIo {
             if (failure.kind() != StorageException.Kind.EXISTS) {
                 throw failure;
             }
-            // The directory may hold only what an earlier process has hidden.
+            // The directory may contain only hidden files that an earlier process left behind, so delete those and retry.
             deleteHidden(stored, system.list(stored));
             system.delete(stored);
         }
@@ -198,11 +201,11 @@ final class WindowsStorageIo implements StorageIo {
                 system.delete(hidden);
             }
         } catch (final StorageException failure) {
-            // It only takes space, and is tried again when its directory is next listed.
+            // The hidden file only wastes space. The delete is retried when its directory is next listed.
         }
     }
 
-    /** A handle was closed, or one of its regions unmapped. */
+    /** Called after a handle is closed or one of its regions is unmapped, to complete the renames and deletes that were waiting for that. */
     synchronized void onReleased(final MovableFile handle) {
         handles.removeIf(MovableFile::isFinished);
         if (isHidden(handle.stored())) {
@@ -211,7 +214,7 @@ final class WindowsStorageIo implements StorageIo {
         try {
             completeUnmapped(handle.stored().getParent());
         } catch (final StorageException failure) {
-            // The marker stays valid. The next use of a name in this directory tries again, and reports a failure.
+            // The marker stays valid. The next use of a name in this directory retries the change, and reports the error if that fails.
         }
     }
 
