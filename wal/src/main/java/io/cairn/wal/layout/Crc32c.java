@@ -3,9 +3,7 @@ package io.cairn.wal.layout;
 import io.cairn.wal.io.MemoryChecksum;
 import org.agrona.DirectBuffer;
 
-/**
- * CRC32C (Castagnoli) without allocation, over buffers on and off the heap and over raw addresses.
- */
+/** Computes CRC32C (Castagnoli) over on-heap buffers, off-heap buffers and raw addresses, without allocating. */
 public final class Crc32c {
     private static final int[] TABLE = tables();
 
@@ -13,9 +11,8 @@ public final class Crc32c {
     }
 
     /**
-     * Whether checksums can be computed.
+     * Always returns true.
      *
-     * @return true.
      * @deprecated checksums need no JVM flag of their own.
      */
     @Deprecated
@@ -23,40 +20,29 @@ public final class Crc32c {
         return true;
     }
 
-    /**
-     * The CRC of raw memory.
-     *
-     * @param length in bytes.
-     */
+    /** Returns the CRC of {@code length} bytes of native memory. */
     public static int compute(final long address, final int length) {
         return MemoryChecksum.update(0, address, length);
     }
 
-    /**
-     * The CRC of a range of a buffer, on or off the heap.
-     *
-     * @param length in bytes.
-     */
+    /** Returns the CRC of a byte range of an on-heap or off-heap buffer. */
     public static int compute(final DirectBuffer buffer, final int offset, final int length) {
         return update(0, buffer, offset, length);
     }
 
     /**
-     * Continues a CRC: {@code update(compute(a), b)} is the CRC of a followed by b.
+     * Extends a CRC over native memory, so that {@code update(compute(a), b)} is the CRC of a followed by b.
      *
-     * @param crc     of what came before, 0 for nothing.
-     * @param length  in bytes.
-     * @return CRC32C of both.
+     * @param crc the CRC of the preceding bytes, or 0 if there are none.
      */
     public static int update(final int crc, final long address, final int length) {
         return MemoryChecksum.update(crc, address, length);
     }
 
     /**
-     * Continues a CRC over a range of a buffer, on or off the heap.
+     * Extends a CRC over a byte range of an on-heap or off-heap buffer.
      *
-     * @param crc    of what came before, 0 for nothing.
-     * @param length in bytes.
+     * @param crc the CRC of the preceding bytes, or 0 if there are none.
      */
     public static int update(final int crc, final DirectBuffer buffer, final int offset, final int length) {
         final byte[] array = buffer.byteArray();
@@ -66,21 +52,14 @@ public final class Crc32c {
     }
 
     /**
-     * The state of a CRC after the eight little-endian bytes of a long; {@link #finish(int, int)} takes it on. A segment keeps the state of its id,
-     * so that masking a record costs four table look-ups.
-     *
-     * @return the state, not yet a CRC.
+     * Returns the intermediate CRC state after the eight little-endian bytes of a long, to be completed by {@link #finish(int, int)}. A segment
+     * caches this state for its id, so that masking a record's checksum takes only four table lookups.
      */
     public static int stateOf(final long value) {
         return step(step(~0, (int)value), (int)(value >>> 32));
     }
 
-    /**
-     * The CRC of what led to a state followed by the four little-endian bytes of an int.
-     *
-     * @param state from {@link #stateOf(long)}.
-     * @param value to end with.
-     */
+    /** Adds the four little-endian bytes of an int to a state from {@link #stateOf(long)}, and returns the final CRC. */
     public static int finish(final int state, final int value) {
         return ~step(state, value);
     }

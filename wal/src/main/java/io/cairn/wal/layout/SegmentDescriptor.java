@@ -3,26 +3,30 @@ package io.cairn.wal.layout;
 import org.agrona.UnsafeApi;
 
 /**
- * Layout of a segment file. Little-endian; everything that is not named is zero.
+ * The layout of a segment file. Numbers are little-endian, and all bytes that are not listed are zero.
+ *
  * <pre>
  *   0             4096          8192                                   length - footerLength        length
  *   +-------------+-------------+--------------------------------------+----------------------------+
  *   | header page | mark page   | records, then zeros                  | footer (zero until sealed) |
  *   +-------------+-------------+--------------------------------------+----------------------------+
  *
- *   header, one sector:  0 magic | 8 version i32 | 12 segmentBytes i32 | 16 segmentId | 24 clusterId | 32 baseIndex (-1: not begun) | 40 prevIndex
+ *   header, one sector:  0 magic | 8 version i32 | 12 segmentBytes i32 | 16 segmentId | 24 clusterId | 32 baseIndex (-1: unused) | 40 prevIndex
  *                        48 prevTerm | 56 chain i32 | 60 footerLength i32 | 64 createdMs | 72 generation | 508 crc i32
- *   mark, a sector each: 0 magic | 8 segmentId | 16 sequence | 24 generation | 32 lastIndex | 40 lastTerm | 48 chain i32 | 52 end i32 | 508 crc i32
+ *   mark, a sector each: 0 magic | 8 segmentId | 16 sequence | 24 generation | 32 lastIndex | 40 lastTerm | 48 chain i32 | 52 end i32
+ *                        56 endMarks i32 | 508 crc i32
  *   footer:              0 magic | 8 version i32 | 12 footerLength i32 | 16 segmentId | 24 baseIndex | 32 lastIndex | 40 lastTerm | 48 chain i32
  *                        52 recordsEnd i32 | 56 sparseCount i32 | 60 termCount i32 | 64 configurationCount i32 | 68 stride i32 | 124 crc i32
  *                        128 sparse {relativeIndex i32, offset i32}… | terms {index, term}… | configurations {index, offset}…
  * </pre>
- * A header and a mark fill less than one 512-byte sector, so a power loss leaves the old one or the new one. All methods are static; any thread.
+ *
+ * <p>A mark is written just before an fsync, and identifies the last entry that the fsync covers. The header and each mark fit into one 512-byte
+ * sector, so a power loss leaves either the old or the new version. All methods are static and thread-safe.
  */
 public final class SegmentDescriptor {
-    /** Version of the format. */
+    /** The newest version of the segment format. A segment of this version may contain end marks. */
     public static final int VERSION = 2;
-    /** The version of a footer, and of a segment that never holds an end mark. */
+    /** The format version of all footers, and of segments that never contain an end mark. */
     public static final int VERSION_WITHOUT_END_MARKS = 1;
 
     /** First bytes of a segment: {@code CAIRNWAL}. */
@@ -40,34 +44,34 @@ public final class SegmentDescriptor {
     /** Length of a sector in bytes. */
     public static final int SECTOR_LENGTH = 512;
 
-    /** Where a sector's CRC is. */
+    /** Offset of the CRC within a checksummed sector, an int in its last four bytes. */
     public static final int SECTOR_CRC_OFFSET = SECTOR_LENGTH - 4;
 
-    /** Where the mark page begins. */
+    /** Offset of the mark page in a segment. */
     public static final int MARKS_OFFSET = PAGE_LENGTH;
 
-    /** How many marks a segment keeps. */
+    /** The number of marks in a segment, one per sector of the mark page. They are written in rotation. */
     public static final int MARK_COUNT = PAGE_LENGTH / SECTOR_LENGTH;
 
-    /** Where records begin. */
+    /** Offset of the first record in a segment. */
     public static final int RECORDS_OFFSET = 2 * PAGE_LENGTH;
 
-    /** Smallest segment in bytes. */
+    /** The minimum length of a segment in bytes. */
     public static final int SEGMENT_BYTES_MIN = 4 * PAGE_LENGTH;
 
-    /** A base index that says the segment is prepared and not begun. */
+    /** The base index of a segment that is prepared but not yet in use. */
     public static final long NOT_BEGUN = -1;
 
-    /** How many term starts a segment can hold; the next one rolls. */
+    /** The maximum number of terms in one segment. One more rolls the log to the next segment. */
     public static final int TERMS_MAX = 64;
 
-    /** How many configuration entries a segment can hold; the next one rolls. */
+    /** The maximum number of configuration entries in one segment. One more rolls the log to the next segment. */
     public static final int CONFIGURATIONS_MAX = 64;
 
-    /** Length of the fixed part of a footer. */
+    /** Length in bytes of the footer's fixed part, which precedes its index arrays. */
     public static final int FOOTER_FIXED_LENGTH = 128;
 
-    /** Where a footer says how long it is, an int. */
+    /** Offset in the footer of the footer's own length, an int. */
     public static final int FOOTER_OWN_LENGTH_OFFSET = 12;
 
     /** Offset of the base index in the footer, a long. */
@@ -79,28 +83,28 @@ public final class SegmentDescriptor {
     /** Offset of the last entry's term in the footer, a long. */
     public static final int FOOTER_LAST_TERM_OFFSET = 40;
 
-    /** Offset of the last entry's chain in the footer, an int. */
+    /** Offset in the footer of the last entry's chain checksum, an int. */
     public static final int FOOTER_CHAIN_OFFSET = 48;
 
-    /** Where a footer says where its records end, an int. */
+    /** Offset in the footer of the position at which the segment's records end, an int. */
     public static final int FOOTER_RECORDS_END_OFFSET = 52;
 
-    /** Where a footer counts the entries of its sparse index, an int. */
+    /** Offset in the footer of the number of sparse index entries, an int. */
     public static final int FOOTER_SPARSE_COUNT_OFFSET = 56;
 
-    /** Where a footer counts its term starts, an int. */
+    /** Offset in the footer of the number of term starts, an int. */
     public static final int FOOTER_TERM_COUNT_OFFSET = 60;
 
-    /** Where a footer counts its configuration entries, an int. */
+    /** Offset in the footer of the number of configuration entries, an int. */
     public static final int FOOTER_CONFIGURATION_COUNT_OFFSET = 64;
 
-    /** Where a footer says how many bytes lie between two entries of its sparse index, an int. */
+    /** Offset in the footer of the sparse index's stride, an int: the bytes of records per index entry. */
     public static final int FOOTER_STRIDE_OFFSET = 68;
 
-    /** How many bytes of a footer's fixed part have a meaning; the others before its CRC are zero. */
+    /** The number of bytes in use in the footer's fixed part. The remaining bytes before the CRC are zero. */
     public static final int FOOTER_USED_LENGTH = 72;
 
-    /** Where a footer's CRC is. */
+    /** Offset of the CRC in the footer, an int. */
     public static final int FOOTER_CRC_OFFSET = 124;
 
     /** Offset of the version in header and footer, an int. */
@@ -118,13 +122,13 @@ public final class SegmentDescriptor {
     /** Offset of the base index in the header, a long. */
     public static final int BASE_INDEX_OFFSET = 32;
 
-    /** Offset of the previous index in the header, a long. */
+    /** Offset in the header of the index of the entry that precedes the segment, a long. */
     public static final int PREV_INDEX_OFFSET = 40;
 
-    /** Offset of the previous term in the header, a long. */
+    /** Offset in the header of the term of the entry that precedes the segment, a long. */
     public static final int PREV_TERM_OFFSET = 48;
 
-    /** Offset of the previous chain in the header, an int. */
+    /** Offset in the header of the chain checksum of the entry that precedes the segment, an int. */
     public static final int PREV_CHAIN_OFFSET = 56;
 
     /** Offset of the footer length in the header, an int. */
@@ -136,85 +140,85 @@ public final class SegmentDescriptor {
     /** Offset of the truncation generation in the header, a long. */
     public static final int GENERATION_OFFSET = 72;
 
-    /** How many bytes of the header have a meaning; the others before its CRC are zero. */
+    /** The number of bytes in use in the segment header. The remaining bytes before the CRC are zero. */
     public static final int HEADER_USED_LENGTH = 80;
 
     /** Offset of the segment id in a mark, a long. */
     public static final int MARK_SEGMENT_ID_OFFSET = 8;
 
-    /** Offset of the sequence in a mark, a long. */
+    /** Offset of the sequence number in a mark, a long. */
     public static final int MARK_SEQUENCE_OFFSET = 16;
 
     /** Offset of the truncation generation in a mark, a long. */
     public static final int MARK_GENERATION_OFFSET = 24;
 
-    /** Offset of the last index in a mark, a long. */
+    /** Offset in a mark of the last index that its fsync covers, a long. */
     public static final int MARK_LAST_INDEX_OFFSET = 32;
 
-    /** Offset of the last entry's term in a mark, a long. */
+    /** Offset in a mark of the term of the last entry that its fsync covers, a long. */
     public static final int MARK_LAST_TERM_OFFSET = 40;
 
-    /** Offset of the last entry's chain in a mark, an int. */
+    /** Offset in a mark of the chain checksum of the last entry that its fsync covers, an int. */
     public static final int MARK_CHAIN_OFFSET = 48;
 
-    /** Where a mark says where the records end that its force covers, an int. */
+    /** Offset in a mark of the position at which the records that its fsync covers end, an int. */
     public static final int MARK_END_OFFSET = 52;
-    /** In a mark: 1 when later fsyncs leave an end mark after their records instead of a mark, else 0. */
+    /** Offset in a mark of an int flag. It is 1 if later fsyncs leave an end mark after their records instead of writing a mark, and otherwise 0. */
     public static final int MARK_END_MARKS_OFFSET = 56;
 
-    /** How many bytes of a mark have a meaning; the others before its CRC are zero. */
+    /** The number of bytes in use in a mark. The remaining bytes before the CRC are zero. */
     public static final int MARK_USED_LENGTH = 60;
 
     private SegmentDescriptor() {
     }
 
-    /** Bytes of records per entry of the sparse index. */
+    /** Returns the number of bytes of records per sparse index entry, for a segment of the given length. */
     public static int stride(final int segmentBytes) {
         return Math.max(PAGE_LENGTH, segmentBytes / 4096);
     }
 
-    /** How many entries the sparse index of a segment can hold. */
+    /** Returns the maximum number of sparse index entries in a segment of the given length. */
     public static int sparseMax(final int segmentBytes) {
         return segmentBytes / stride(segmentBytes);
     }
 
-    /** The room a footer takes at the end of a segment, in whole pages. */
+    /** Returns the length in bytes of the footer of a segment of the given length. It is a multiple of the page length. */
     public static int footerLength(final int segmentBytes) {
         final int length = FOOTER_FIXED_LENGTH + sparseMax(segmentBytes) * 8 + TERMS_MAX * 16 + CONFIGURATIONS_MAX * 16;
         return length + PAGE_LENGTH - 1 & -PAGE_LENGTH;
     }
 
-    /** The longest payload that fits an empty segment. */
+    /** Returns the length of the longest payload that fits into an empty segment of the given length. */
     public static int payloadMax(final int segmentBytes) {
         return segmentBytes - RECORDS_OFFSET - footerLength(segmentBytes) - RecordDescriptor.HEADER_LENGTH;
     }
 
-    /** Closes a sector with its CRC. */
+    /** Computes a sector's CRC and stores it in the sector's last four bytes. */
     public static void sealSector(final long address) {
         UnsafeApi.putInt(address + SECTOR_CRC_OFFSET, Crc32c.compute(address, SECTOR_CRC_OFFSET));
     }
 
-    /** Does a sector match its CRC? */
+    /** Returns true if the sector at {@code address} matches its CRC. */
     public static boolean isSectorValid(final long address) {
         return UnsafeApi.getInt(address + SECTOR_CRC_OFFSET) == Crc32c.compute(address, SECTOR_CRC_OFFSET);
     }
 
-    /** Is this a valid header of a version that this code reads? */
+    /** Returns true if {@code address} holds an intact segment header of a supported format version. */
     public static boolean isHeaderValid(final long address) {
         final int version = UnsafeApi.getInt(address + VERSION_OFFSET);
         return UnsafeApi.getLong(address) == MAGIC && version >= VERSION_WITHOUT_END_MARKS && version <= VERSION && isSectorValid(address);
     }
 
-    /** Is this a header of a version that this code does not know? */
+    /** Returns true if {@code address} holds an intact segment header of a newer format version than this program supports. */
     public static boolean isNewer(final long address) {
         return UnsafeApi.getLong(address) == MAGIC && UnsafeApi.getInt(address + VERSION_OFFSET) > VERSION && isSectorValid(address);
     }
 
     /**
-     * Writes the fields of a mark; its sector must be zero beyond them.
+     * Writes a mark and its CRC. The caller must already have set the end marks flag, and the sector's unused bytes must be zero.
      *
-     * @param lastIndex  that this force covers.
-     * @param end        offset behind that entry.
+     * @param lastIndex the last index that the coming fsync covers.
+     * @param end the offset at which that entry's record ends.
      */
     public static void putMark(
         final long address,
@@ -237,8 +241,8 @@ public final class SegmentDescriptor {
     }
 
     /**
-     * Is this a mark of that segment? A member whose last records are damaged lets its log end where the mark says, so that has to lie within the
-     * records' room: what does not was not written by a log, and counts as no mark.
+     * Returns true if {@code address} holds an intact mark of the given segment whose end offset lies within the record area. The offset is checked
+     * because a member whose last records are damaged takes the end of its log from the mark.
      */
     public static boolean isMarkValid(final long address, final long segmentId, final int limit) {
         final int end = UnsafeApi.getInt(address + MARK_END_OFFSET);
@@ -246,35 +250,25 @@ public final class SegmentDescriptor {
             isSectorValid(address) && end >= RECORDS_OFFSET && end <= limit && end % RecordDescriptor.ALIGNMENT == 0;
     }
 
-    /**
-     * The CRC of a footer: all its bytes but the CRC itself.
-     *
-     * @return CRC32C.
-     */
+    /** Computes the CRC32C of all bytes of a footer except the CRC field itself. */
     public static int footerCrc(final long address, final int footerLength) {
         final int head = Crc32c.compute(address, FOOTER_CRC_OFFSET);
         return Crc32c.update(head, address + FOOTER_FIXED_LENGTH, footerLength - FOOTER_FIXED_LENGTH);
     }
 
     /**
-     * Is this a valid footer of that segment? It is read without another look, so beside its checksum its counts and offsets must stay within the
-     * segment: one whose do not was not written by a log, and counts as none.
+     * Returns true if a segment has a valid footer. Besides the checksum, this checks that all counts and offsets stay within the segment, because
+     * readers use them without further checks.
      *
-     * @param segment      address of the segment.
-     * @param limit        where the records' room ends and the footer begins.
-     * @param footerLength in bytes.
+     * @param segment the address of the start of the segment.
+     * @param limit the offset of the footer, where the record area ends.
      */
     public static boolean isFooterValid(final long segment, final int limit, final int footerLength, final long segmentId) {
         final long footer = segment + limit;
         return isFooterIntact(footer, footerLength, segmentId) && isFooterPossible(footer, limit, footerLength);
     }
 
-    /**
-     * Is this a footer of that segment with a good checksum, whatever it says?
-     *
-     * @param footer       address of the footer.
-     * @param footerLength in bytes.
-     */
+    /** Returns true if the footer at address {@code footer} belongs to the given segment and matches its checksum. Its fields are not validated. */
     public static boolean isFooterIntact(final long footer, final int footerLength, final long segmentId) {
         return UnsafeApi.getLong(footer) == FOOTER_MAGIC &&
             UnsafeApi.getInt(footer + VERSION_OFFSET) == VERSION_WITHOUT_END_MARKS &&
@@ -311,11 +305,7 @@ public final class SegmentDescriptor {
         return offset >= RECORDS_OFFSET && offset <= recordsEnd - RecordDescriptor.HEADER_LENGTH && offset % RecordDescriptor.ALIGNMENT == 0;
     }
 
-    /**
-     * The offset of the first byte that is not zero.
-     *
-     * @return offset from {@code address}, {@code length} if all are zero.
-     */
+    /** Returns the offset from {@code address} of the first non-zero byte, or {@code length} if all bytes are zero. */
     public static int firstNonZero(final long address, final int length) {
         int at = 0;
         while (at + 8 <= length && UnsafeApi.getLong(address + at) == 0) {
