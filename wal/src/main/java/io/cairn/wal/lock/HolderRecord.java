@@ -10,9 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The line in a lock file by which the holder of a POSIX lock can be found after it has lost that lock:
+ * A line in a lock file that identifies the lock's holder, so that other processes stay out even if the holder loses its POSIX lock:
+ *
  * <pre>holder PID START_TICKS DESCRIPTOR BOOT_ID FILE_KEY</pre>
- * The start time and the boot id tell it from a later process with its id. The file key (device and inode) tells the file from a copy.
+ *
+ * <p>The start time and boot id distinguish the holder from a later process with the same pid. The file key (device and inode) distinguishes the lock
+ * file from a copy of it.
  */
 final class HolderRecord {
     private static final Pattern LINE = Pattern.compile("\nholder (\\d+) (\\d+) (-?\\d+) (\\S+) (\\S+)\n");
@@ -23,7 +26,7 @@ final class HolderRecord {
     private HolderRecord() {
     }
 
-    /** @return the line for this process, between line feeds; empty without {@code /proc}. */
+    /** Returns the line for this process, enclosed in line feeds, or an empty string if {@code /proc} is unavailable. */
     static String ofThisProcess(final Path file, final int fd) {
         try {
             final String pid = ownPid();
@@ -34,9 +37,10 @@ final class HolderRecord {
     }
 
     /**
-     * @param text  of the lock file.
-     * @param ownFd with which the caller has the file open.
-     * @return true if the text names a process that this one can see, and that still has this file open.
+     * Returns true if a lock file names a process that is visible to this one and still has the file open.
+     *
+     * @param text the contents of the lock file.
+     * @param ownFd the caller's own descriptor of the file, which does not count as a holder.
      */
     static boolean isHeld(final String text, final Path file, final int ownFd) {
         final Matcher line = LINE.matcher(text);
@@ -55,7 +59,10 @@ final class HolderRecord {
         }
     }
 
-    /** A holder that lives on may have failed to remove its line. One whose descriptors are hidden from this user counts as holding. */
+    /**
+     * Returns true if the process still has the lock file open. A live process may have unlocked it but failed to remove its line. If this user may
+     * not inspect its descriptors, it is assumed to hold the lock.
+     */
     private static boolean hasOpen(final String pid, final String fd, final String key) throws IOException {
         try {
             return key.equals(key(Path.of("/proc", pid, "fd", fd)));
@@ -76,10 +83,10 @@ final class HolderRecord {
         return String.valueOf(Files.readAttributes(file, BasicFileAttributes.class).fileKey());
     }
 
-    /** @return empty for a process that has ended and was not reaped. */
+    /** Returns a process's start time in clock ticks since boot, or an empty string for a zombie process. */
     private static String startTicks(final String pid) throws IOException {
         final String stat = Files.readString(Path.of("/proc", pid, "stat"), StandardCharsets.ISO_8859_1);
-        // The second field is the program's name in parentheses, and may hold anything.
+        // Parse from the last parenthesis, because the second field is the program's name in parentheses and may contain any character.
         final String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ");
         return fields.length <= START_FIELD - STATE_FIELD || "Z".equals(fields[0]) ? "" : fields[START_FIELD - STATE_FIELD];
     }

@@ -13,27 +13,28 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * An open file that one holder at a time can lock, until it closes it or its process ends.
- * <p>
- * A POSIX lock, which is what {@link FileChannel} takes, is lost when its process closes any descriptor of the file, as a copy of the directory
- * does. So this takes an {@linkplain OpenFileLocks open file description lock}. Where there is none it takes the POSIX lock and also writes a
- * {@link HolderRecord}, which every contender checks. Both kinds exclude the POSIX locks of earlier releases.
- * <p>
- * Owner: one thread at a time.
+ * An exclusive lock on a file, held until the file is closed or the process ends. Not thread-safe.
+ *
+ * <p>{@link FileChannel} takes POSIX locks, which a process loses when it closes any descriptor of the file, for example while copying the directory.
+ * This class therefore takes an {@linkplain OpenFileLocks open file description lock}. If those are unavailable, it takes a POSIX lock and also
+ * writes a {@link HolderRecord}, which every contender checks. Both kinds of lock conflict with the POSIX locks that earlier releases take.
  */
 public final class LockFile implements AutoCloseable {
     private static final int TEXT_BYTES_MAX = 8192;
-    /** Windows lets nobody else read a locked range, so the lock leaves out the text. It still overlaps any lock on the whole file. */
+    /**
+     * The POSIX lock starts at this offset, past the text, because Windows prevents other processes from reading a locked range. The lock still
+     * overlaps any lock on the entire file.
+     */
     private static final long LOCKED_FROM = 1 << 20;
 
     private final FileChannel channel;
     private final int fd;
     private boolean hasOpenFileLock;
-    /** Where the holder record begins; negative if this wrote none. */
+    /** The file offset of the holder record, or -1 if this instance has not written one. */
     private long recordPosition = -1;
     private boolean isLockedHere;
 
-    /** @param channel readable; for {@link #tryLock} also writable. It is closed with this. */
+    /** Takes ownership of a channel, which must be readable, and also writable for {@link #tryLock}. */
     public LockFile(final FileChannel channel) {
         this.channel = channel;
         fd = descriptor(channel);
@@ -53,9 +54,11 @@ public final class LockFile implements AutoCloseable {
     }
 
     /**
-     * @param path of this file.
-     * @param text replaces the file's contents, for people and error messages; null to write nothing, for a lock that is held only briefly.
-     * @return false if another holder has the lock. Close this then.
+     * Tries to take the lock without waiting.
+     *
+     * @param path the path from which the channel was opened.
+     * @param text the new contents of the file, for operators and error messages, or null to write nothing if the lock is held only briefly.
+     * @return false if another holder has the lock, in which case the caller must close this instance.
      */
     public boolean tryLock(final Path path, final String text) throws IOException {
         State state = OpenFileLocks.tryLock(fd);
@@ -72,7 +75,7 @@ public final class LockFile implements AutoCloseable {
         return true;
     }
 
-    /** @return true if another holder has the lock. Without native code, finding that out takes a shared lock for a moment. */
+    /** Returns true if another holder has the lock. Without native code, this check briefly takes a shared lock. */
     public boolean isLocked(final Path path) throws IOException {
         final State state = OpenFileLocks.test(fd);
         return isHeld(state == State.UNSUPPORTED ? tryPosixLock(true) : state, path);
@@ -95,19 +98,19 @@ public final class LockFile implements AutoCloseable {
         }
     }
 
-    /** @return true if the last attempt found a POSIX lock of this process, which {@link #close} would release. */
+    /** Returns true if the last attempt found a POSIX lock held by this process, which {@link #close} would release as a side effect. */
     public boolean isLockedByThisProcess() {
         return isLockedHere;
     }
 
-    /** @return the start of the file's contents. */
+    /** Returns up to the first 8 KiB of the file as text. */
     public String text() throws IOException {
         final ByteBuffer bytes = ByteBuffer.allocate((int)Math.min(TEXT_BYTES_MAX, channel.size()));
         channel.read(bytes, 0);
         return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
     }
 
-    /** Overwrites before it truncates, because a full disk may not give a freed block back. */
+    /** Replaces the file's contents. It overwrites before it truncates, because on a full disk a freed block may not be available again. */
     private void write(final String text, final String record) {
         final byte[] bytes = (text + record).getBytes(StandardCharsets.UTF_8);
         recordPosition = record.isEmpty() ? -1 : bytes.length - record.length();
@@ -115,7 +118,7 @@ public final class LockFile implements AutoCloseable {
             channel.write(ByteBuffer.wrap(bytes), 0);
             channel.truncate(bytes.length);
         } catch (final IOException ignore) {
-            // The lock holds without the text.
+            // The lock is valid even if the text cannot be written.
         }
     }
 
@@ -134,7 +137,7 @@ public final class LockFile implements AutoCloseable {
         try {
             channel.truncate(recordPosition);
         } catch (final IOException ignore) {
-            // The record names a descriptor that is about to be closed.
+            // A leftover record is harmless, because the descriptor that it names is about to be closed.
         }
     }
 }

@@ -10,11 +10,12 @@ import com.kenai.jffi.Type;
 import io.cairn.wal.platform.OperatingSystem;
 
 /**
- * Linux's open file description locks on whole files (fcntl(2), since 3.15). Such a lock belongs to one descriptor, so closing another one leaves it
- * in place. It conflicts with the POSIX locks of {@code FileChannel}, even within one process. Any thread.
+ * Takes Linux open file description (OFD) locks on entire files; see fcntl(2), since Linux 3.15. Such a lock belongs to one open file description, so
+ * closing another descriptor of the file does not release it. It conflicts with the POSIX locks of {@code FileChannel}, even within one process.
+ * Thread-safe.
  */
 final class OpenFileLocks {
-    /** Null where native code cannot be loaded. */
+    /** Null if the system is not Linux or native code cannot be loaded. */
     private static final OpenFileLocks INSTANCE = OperatingSystem.CURRENT.hasLinuxInterfaces() ? load() : null;
 
     private static final int F_SETFD = 2;
@@ -26,16 +27,16 @@ final class OpenFileLocks {
     private static final short F_UNLCK = 2;
     private static final int EAGAIN = 11;
     private static final int EACCES = 13;
-    /** {@code struct flock} begins with the type. Its other fields stay zero, which means the whole file. */
+    /** The size reserved for a {@code struct flock}. Only its first field, the lock type, is set. Zeros in the others select the entire file. */
     private static final int FLOCK_BYTES = 32;
     private static final int FLOCK_PID_OFFSET = 24;
 
-    /** What the kernel says about the locks of others. */
+    /** The state of a file's lock, as reported by the kernel. */
     enum State {
         FREE, LOCKED,
-        /** By a POSIX lock of this process, which closing the descriptor would release. */
+        /** The file has a POSIX lock held by this process, which closing the descriptor would release. */
         LOCKED_HERE,
-        /** No native code, or a kernel or file system without these locks. */
+        /** Native code is unavailable, or the kernel or file system does not support OFD locks. */
         UNSUPPORTED
     }
 
@@ -58,23 +59,23 @@ final class OpenFileLocks {
         }
     }
 
-    /** @return the state before the call: if it was free, the descriptor now holds an exclusive lock. */
+    /** Tries to lock a file exclusively, and returns its state before the call. {@code FREE} means that the descriptor now holds the lock. */
     static State tryLock(final int fd) {
         if (INSTANCE == null || fd < 0) {
             return State.UNSUPPORTED;
         }
-        // A child that inherited the descriptor would keep the lock after this process has ended.
+        // Set close-on-exec, because a child process that inherited the descriptor would keep the lock after this process has ended.
         INSTANCE.invoker.invokeN3(INSTANCE.context, INSTANCE.fcntl, fd, F_SETFD, FD_CLOEXEC);
         final State state = INSTANCE.call(fd, F_OFD_SETLK, F_WRLCK);
         return state == State.LOCKED && test(fd) == State.LOCKED_HERE ? State.LOCKED_HERE : state;
     }
 
-    /** Looks for an exclusive lock, without taking one. */
+    /** Checks whether the file has an exclusive lock, without taking a lock. */
     static State test(final int fd) {
         return INSTANCE == null || fd < 0 ? State.UNSUPPORTED : INSTANCE.call(fd, F_OFD_GETLK, F_RDLCK);
     }
 
-    /** Closing is not enough: a child shares the description between its fork and its exec. */
+    /** Releases the lock explicitly. Closing is not enough, because a child process shares the open file description between fork and exec. */
     static void unlock(final int fd) {
         INSTANCE.call(fd, F_OFD_SETLK, F_UNLCK);
     }

@@ -1,2 +1,2 @@
-/** Locks on files that exclude other processes. Internal. */
+/** File locks that keep other processes out of a directory. This package is internal. */
 package io.cairn.wal.lock;

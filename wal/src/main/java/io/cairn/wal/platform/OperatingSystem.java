@@ -1,14 +1,16 @@
 package io.cairn.wal.platform;
 
-/** Everything in which Cairn treats operating systems differently. Linux is for production; macOS and Windows are for development. */
+/**
+ * Lists all the ways in which Cairn treats operating systems differently. Linux is supported for production, and macOS and Windows for development.
+ */
 public enum OperatingSystem {
     LINUX("Linux"),
     MACOS("Mac"),
     WINDOWS("Windows"),
-    /** Refused unless the platform check is off, and then treated like macOS. */
+    /** Any other system. Cairn refuses to run on it unless the platform check is disabled, and then treats it like macOS. */
     OTHER("");
 
-    /** The one that this JVM runs on. */
+    /** The operating system that this JVM runs on. */
     public static final OperatingSystem CURRENT = named(System.getProperty("os.name", ""));
 
     private final String prefix;
@@ -17,7 +19,7 @@ public enum OperatingSystem {
         this.prefix = prefix;
     }
 
-    /** @param name as in the system property {@code os.name}. */
+    /** Returns the operating system for a value of the system property {@code os.name}. */
     public static OperatingSystem named(final String name) {
         for (final OperatingSystem system : values()) {
             if (name.startsWith(system.prefix)) {
@@ -27,26 +29,25 @@ public enum OperatingSystem {
         return OTHER;
     }
 
-    /** @return true if Cairn may call the C library with the constants of Linux, and use direct I/O, {@code /proc} and {@code /dev/shm}. */
+    /** Returns true if Cairn may call the C library with Linux's constants, and use direct I/O, {@code /proc} and {@code /dev/shm}. */
     public boolean hasLinuxInterfaces() {
         return this == LINUX;
     }
 
-    /** @return false if Java cannot open a directory to fsync it. */
+    /** Returns true if Java can open a directory in order to fsync it. */
     public boolean syncsDirectories() {
         return this != WINDOWS;
     }
 
     /**
-     * On macOS only {@code FileChannel.force} reaches the device, and on Windows it leaves out what was stored through a mapping.
-     *
-     * @return false if a mapping must be flushed and then its file synced; true if either does both.
+     * Returns true if either msync or fsync alone makes data stored through a mapping durable. Otherwise the mapping must be flushed and then the
+     * file fsynced: on macOS only {@code FileChannel.force} reaches the device, and on Windows that call omits stores through a mapping.
      */
     public boolean syncsMappingAndFileTogether() {
         return this == LINUX;
     }
 
-    /** @return false if a file that is open or mapped cannot be renamed, replaced or deleted, nor its directory renamed. */
+    /** Returns true if an open or mapped file can be renamed, replaced or deleted, and its directory can be renamed. */
     public boolean renamesFilesInUse() {
         return this != WINDOWS;
     }

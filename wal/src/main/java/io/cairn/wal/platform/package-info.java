@@ -1,2 +1,2 @@
-/** What differs between operating systems. Internal. */
+/** The differences between operating systems that affect Cairn. This package is internal. */
 package io.cairn.wal.platform;
