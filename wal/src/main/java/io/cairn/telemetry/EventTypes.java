@@ -7,12 +7,12 @@ import jdk.jfr.Threshold;
 
 import java.util.stream.Stream;
 
-/** The JFR event types. Loading them needs the module {@code jdk.jfr} and is slow, so it is left to {@link FlightRecording#poll}. */
+/** The JFR event types. Loading them is slow and requires the module {@code jdk.jfr}, so only {@link FlightRecording#poll} triggers it. */
 final class EventTypes {
     private EventTypes() {
     }
 
-    /** Initialising an event class registers its type. */
+    /** Creates one event per operation. This initialises each event class, which registers its type with JFR. */
     static OperationEvent[] ofEach() {
         return Stream.of(Operation.values()).map(EventTypes::of).toArray(OperationEvent[]::new);
     }

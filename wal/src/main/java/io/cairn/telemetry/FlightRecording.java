@@ -3,21 +3,24 @@ package io.cairn.telemetry;
 import jdk.jfr.FlightRecorder;
 
 /**
- * Registers the event types once the process has a JFR recording. Until then JFR is not initialised, no event class is loaded, and a {@link Span}
- * costs one volatile read.
- * <p>
- * It polls, because JFR would keep a listener, and so this class loader, for ever. Spans do not poll themselves: registration takes a lock that
- * JFR holds while a recording starts, which would stall the agents. Any thread.
+ * Registers Cairn's JFR event types once the process has a recording. Until then JFR is not initialised, no event class is loaded, and a {@link Span}
+ * costs one volatile read. Thread-safe.
+ *
+ * <p>Recordings are detected by polling, because JFR would hold on to a listener, and with it this class loader, forever. Spans do not poll, because
+ * registration takes a lock that JFR holds while a recording starts, which would stall the agents.
  */
 public final class FlightRecording {
     private static volatile boolean isWatching = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
-    /** An event of each {@link Operation}, which is only asked whether it is enabled. Null until the types are registered. */
+    /** One event per {@link Operation}, used only to check whether its type is enabled. Null until the types are registered. */
     private static volatile OperationEvent[] probes;
 
     private FlightRecording() {
     }
 
-    /** May block, so not for the data path. If it throws, there are no events and later calls do nothing. */
+    /**
+     * Registers the event types if a recording exists. This may block, so do not call it on the data path. If it throws, no events are recorded and
+     * later calls do nothing.
+     */
     public static void poll() {
         if (isWatching) {
             registerIfRecording();

@@ -5,10 +5,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counts durations in fixed buckets: ten to a decade from a microsecond to 10 s, each at most a third above the one before, and one for longer ones.
- * The bounds are round numbers because Prometheus shows them, and they are part of the layout of the counters file.
- * <p>
- * Any thread records or reads, without locks or allocation. Counts only grow. A reader may see a count before its share of the sum.
+ * A histogram of durations with fixed buckets: ten per decade from 1 microsecond to 10 s, and one for anything longer. Each bound is at most a third
+ * above the previous one. The bounds are round numbers because Prometheus displays them, and they are part of the layout of the counters file.
+ *
+ * <p>Any thread may record or read, without locks or allocation. Counts only grow. A reader may see a measurement in the counts before it is in the
+ * sum.
  */
 public final class LatencyHistogram {
     public static final int BUCKETS = 72;
@@ -17,7 +18,7 @@ public final class LatencyHistogram {
     private static final long[] BOUNDS_NS = bounds();
 
     private final AtomicLongArray counts = new AtomicLongArray(BUCKETS);
-    /** The bits of a double: with a thousand entries in flight, their commit times would overflow a long in 107 days. */
+    /** The sum of all durations, as the bits of a double. With a thousand entries in flight, their commit times would overflow a long in 107 days. */
     private final AtomicLong sumNs = new AtomicLong();
 
     private static long[] bounds() {
@@ -31,14 +32,15 @@ public final class LatencyHistogram {
         return bounds;
     }
 
-    /** @return the longest duration in the bucket; {@link Long#MAX_VALUE} for the last. */
+    /** Returns the inclusive upper bound of a bucket, which is {@link Long#MAX_VALUE} for the last one. */
     public static long upperBoundNs(final int bucket) {
         return BOUNDS_NS[bucket];
     }
 
     /**
-     * @param durationNs counts as 0 if negative.
-     * @param weight     the operations that this measurement stands for.
+     * Records a duration. A negative duration counts as 0.
+     *
+     * @param weight the number of operations that this measurement represents.
      */
     public void record(final long durationNs, final long weight) {
         final int found = Arrays.binarySearch(BOUNDS_NS, durationNs);

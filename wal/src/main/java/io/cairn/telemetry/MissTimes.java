@@ -1,7 +1,10 @@
 package io.cairn.telemetry;
 
-/** Page memory that times its misses. The engine reaches the histogram through this, so that it does not become part of the cache's API. */
+/**
+ * Implemented by page memory that measures the latency of its cache misses. This interface gives the engine access to the histogram without making it
+ * part of the cache's API.
+ */
 public interface MissTimes {
-    /** @return the histogram of the whole cache that this memory belongs to. */
+    /** Returns the histogram of miss latencies for the entire cache that this memory belongs to. */
     LatencyHistogram missTimes();
 }

@@ -5,7 +5,10 @@ import jdk.jfr.Event;
 import jdk.jfr.Label;
 import jdk.jfr.StackTrace;
 
-/** What all {@link EventTypes} share. It must not refer to its subclasses: JFR links it while one of them is being loaded, which would recurse. */
+/**
+ * The base class of all {@link EventTypes}. It must not refer to its subclasses, because JFR links it while one of them is being loaded, which would
+ * recurse.
+ */
 @Category("Cairn")
 @StackTrace(false)
 abstract class OperationEvent extends Event {

@@ -1,8 +1,9 @@
 package io.cairn.telemetry;
 
 /**
- * Times one operation after another for JFR. It reuses one event object, and the detail is built only for events that are recorded, so nothing is
- * allocated below the threshold, with or without escape analysis:
+ * Times consecutive operations as JFR events. It reuses one event object, and the caller builds the detail string only for events that are recorded.
+ * Operations below the threshold therefore allocate nothing, even without escape analysis:
+ *
  * <pre>
  *   span.begin();
  *   ...
@@ -10,11 +11,12 @@ package io.cairn.telemetry;
  *       span.commit(count + " entries");
  *   }
  * </pre>
- * One thread at a time; {@link SpanPool} serves many.
+ *
+ * <p>Not thread-safe. Use {@link SpanPool} for operations that run on many threads.
  */
 public final class Span {
     private final Operation operation;
-    /** Null until a recording wants the event. */
+    /** The reused event, or null until a recording enables its type. */
     private OperationEvent event;
     private boolean isOpen;
 
@@ -22,7 +24,7 @@ public final class Span {
         this.operation = operation;
     }
 
-    /** Reads no clock unless a recording wants the event. An operation that was not ended is forgotten. */
+    /** Starts timing an operation, discarding any that was not ended. Reads the clock only if a recording has enabled the event type. */
     public void begin() {
         isOpen = FlightRecording.isEnabled(operation);
         if (isOpen) {
@@ -33,14 +35,16 @@ public final class Span {
         }
     }
 
-    /** For a condition that is polled: the span lasts from the first of these calls to {@link #end}. */
+    /** Starts timing unless an operation is already being timed. For a polled condition, the span then lasts from the first call to {@link #end}. */
     public void beginUnlessOpen() {
         if (!isOpen) {
             begin();
         }
     }
 
-    /** @return true if the operation is to be {@link #commit committed}; false if it was below the threshold, or none was being timed. */
+    /**
+     * Stops timing. Returns true if the caller should {@link #commit} the event, and false if it was below the threshold or nothing was being timed.
+     */
     public boolean end() {
         if (!isOpen) {
             return false;
@@ -50,7 +54,7 @@ public final class Span {
         return event.shouldCommit();
     }
 
-    /** Only after {@link #end} returned true. */
+    /** Records the event with the given detail. Call this only after {@link #end} has returned true. */
     public void commit(final String detail) {
         event.detail = detail;
         event.commit();

@@ -3,9 +3,9 @@ package io.cairn.telemetry;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * Spans for an operation that runs on any thread. A thread-local span would keep the class loader alive, and would be allocated again for each
- * virtual thread. The pool allocates only when more operations overlap than ever before, or than it has slots. A span that is never given back,
- * because its operation threw, is replaced.
+ * A thread-safe pool of spans for an operation that can run on any thread. A thread-local span would keep the class loader alive, and would be
+ * allocated again for each virtual thread. The pool allocates only if more operations overlap than ever before, or than it has slots. A span that is
+ * not returned because its operation threw is simply replaced.
  */
 public final class SpanPool {
     private static final int SLOTS = 256;
@@ -17,7 +17,7 @@ public final class SpanPool {
         this.operation = operation;
     }
 
-    /** @return a span that has begun, or null if no recording wants the event. */
+    /** Takes a span from the pool and starts it. Returns null if no recording has enabled the event type. */
     public Span begin() {
         if (!FlightRecording.isEnabled(operation)) {
             return null;

@@ -1,5 +1,5 @@
 /**
- * Measures the time of operations: events for JDK Flight Recorder, and latency histograms. Internal. It is in this module because the log, the
+ * Times operations, with JDK Flight Recorder events and latency histograms. This package is internal. It lives in this module because the log, the
  * snapshots and the engine all use it.
  */
 package io.cairn.telemetry;
