@@ -12,15 +12,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures the node's {@link DiskUsage} on a thread of its own, so that a disk that hangs does not stop the counters and health checks that report
- * it. Before the first measurement, and where the files are not real ones, the sizes are those that the log and the snapshots know themselves.
+ * Measures the node's {@link DiskUsage} on a dedicated thread, so that a hung disk does not block the counters and health checks that would report
+ * it. Before the first measurement, and with simulated storage, it returns the sizes that the log and the snapshot store track themselves.
  *
- * <p>The sizes may be read by any thread.
+ * <p>Any thread may read the sizes.
  */
 final class DiskSampler {
     private static final long CHANGING_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long STEADY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** A {@code stat} takes a few microseconds, so this keeps the thread below one percent of a core however many files there are. */
+    /**
+     * The pause after a measurement, per {@code stat} call. A call takes a few microseconds, so the thread uses less than 1% of a core however many
+     * files there are.
+     */
     private static final long PAUSE_PER_STAT_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final NodeSettings settings;
@@ -49,7 +52,7 @@ final class DiskSampler {
         }
     }
 
-    /** Ends the thread after a last measurement. */
+    /** Takes a final measurement and waits for the sampling thread to exit. */
     void stop() {
         if (thread != null) {
             isRunning = false;
@@ -82,7 +85,7 @@ final class DiskSampler {
                 measure();
                 pauseNs = Math.max(totalBytes == before ? STEADY_INTERVAL_NS : CHANGING_INTERVAL_NS, usage.statCount() * PAUSE_PER_STAT_NS);
             } catch (final OutOfMemoryError ex) {
-                // The tree may be half updated, so the next measurement starts over.
+                // The cached directory tree may be half updated, so the next measurement rebuilds it.
                 usage = null;
             }
         }

@@ -16,23 +16,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Measures a node's directories as {@code du} does: whole blocks, a file with several names once, and symbolic links followed only at the top.
- * Java cannot read a file's block count, so sizes are rounded up, and holes count.
+ * Measures a node's directories as {@code du} does: in whole blocks, counting hard-linked files once, and following symbolic links only at the top
+ * level. Java cannot read a file's block count, so sizes are rounded up and holes in sparse files are counted.
  *
- * <p>It remembers the tree. A directory is listed again only after its modification time has changed, and a published snapshot never, so measuring
- * a tree with the same names costs one {@code stat} for each other file and allocates nothing.
+ * <p>The directory tree is cached. A directory is listed again only after its modification time changes, and a published snapshot is never examined
+ * again. If no names have changed, a measurement costs one {@code stat} per remaining file and allocates nothing.
  *
- * <p>One thread at a time, which may block on the disk.
+ * <p>Not thread-safe. Calls may block on the disk.
  */
 final class DiskUsage {
     private static final long BLOCK_BYTES = 4096;
-    /** The coarsest resolution of modification times. A second change within it may leave the time as it was. */
+    /** The coarsest resolution of file modification times. A second change within this interval may leave the time unchanged. */
     private static final long RESOLUTION_NS = TimeUnit.SECONDS.toNanos(2);
     private static final int DEPTH_MAX = 8;
-    /** Several times what a node has. It bounds the work in a directory that also holds other things. */
+    /**
+     * The maximum number of files and directories examined, several times what a node has. It bounds the work if the directory also holds unrelated
+     * files.
+     */
     private static final int ENTRIES_MAX = 50_000;
     private static final int ATTEMPTS = 3;
-    /** The name of a snapshot, without the suffix of one that is being written or removed. */
+    /** Matches the directory name of a published snapshot. Snapshots that are being written or removed have a suffix and do not match. */
     private static final Pattern PUBLISHED = Pattern.compile("\\d+-\\d+-\\d+");
     private static final Entry[] NO_ENTRIES = {};
 
@@ -46,7 +49,7 @@ final class DiskUsage {
     private long logBytes;
     private long totalBytes;
 
-    /** @param others further directories and files. Any of the paths may lie within another, or not exist yet. */
+    /** @param others additional directories and files to count. Paths may be nested in one another, and need not exist yet. */
     DiskUsage(final Path snapshots, final Path log, final List<Path> others) {
         final List<Path> paths = new ArrayList<>(List.of(snapshots, log));
         paths.addAll(others);
@@ -56,11 +59,10 @@ final class DiskUsage {
         }
     }
 
-    /** @param nowNs monotonic time. */
     void measure(final long nowNs) {
         hasListed = false;
         hasMissedAFile = true;
-        // A snapshot that is renamed during the walk would be missing from it.
+        // Retry if a file vanished during the walk, because a snapshot that was renamed meanwhile would not be counted.
         for (int attempt = 0; attempt < ATTEMPTS && hasMissedAFile; attempt++) {
             hasMissedAFile = false;
             statCount = 0;
@@ -95,7 +97,7 @@ final class DiskUsage {
         return totalBytes;
     }
 
-    /** How many entries the last measurement had to ask the file system about. */
+    /** Returns the number of files and directories that the last measurement examined with {@code stat}. */
     int statCount() {
         return statCount;
     }
@@ -159,12 +161,12 @@ final class DiskUsage {
             if (child != null && child.isDirectory) {
                 children.add(child);
             } else if (!rootFiles.contains(files[i])) {
-                // A file is identified again, because another one may have been renamed over it.
+                // Always look up a file's inode again, because another file may have been renamed over it.
                 children.add(new Entry(files[i], dir.depth + 1, dir == roots[0] && PUBLISHED.matcher(files[i].getName()).matches()));
             }
         }
         dir.children = children.toArray(NO_ENTRIES);
-        // A directory that is smaller than a block is stored in its inode or in memory.
+        // Round down, because a directory smaller than a block is stored in its inode or in memory.
         dir.bytes = dir.file.length() / BLOCK_BYTES * BLOCK_BYTES;
         hasMissedAFile |= files == null && !dir.file.exists();
     }
@@ -187,18 +189,18 @@ final class DiskUsage {
         return bytes;
     }
 
-    /** A file or a directory. */
+    /** A file or directory in the cached tree. */
     private static final class Entry {
         private final File file;
         private final int depth;
         private final boolean isPublishedSnapshot;
-        /** Device and inode; null while it is not known to exist. */
+        /** The file's device and inode, or null if it is not known to exist. */
         private Object key;
         private boolean isDirectory;
-        /** Whether it cannot change any more, and how many entries it then stands for. */
+        /** True if the entry can no longer change, so measurements skip it. {@code sealedCount} is then the number of entries in its subtree. */
         private boolean isSealed;
         private int sealedCount;
-        /** Whether it is counted under another name. */
+        /** True if the same inode is already counted under another name. */
         private boolean isRepeat;
         private long bytes;
         private Entry[] children = NO_ENTRIES;
@@ -212,7 +214,10 @@ final class DiskUsage {
             this.isPublishedSnapshot = isPublishedSnapshot;
         }
 
-        /** After a change, and again at doubling intervals until a further change is sure to show in the modification time. */
+        /**
+         * Returns true if the directory must be listed again: after its modification time changes, and then at doubling intervals until
+         * {@link #RESOLUTION_NS} has passed.
+         */
         boolean isListingDue(final long modifiedNowMs, final long nowNs) {
             if (modifiedNowMs != modifiedMs) {
                 modifiedMs = modifiedNowMs;

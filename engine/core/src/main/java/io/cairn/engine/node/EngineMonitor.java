@@ -53,8 +53,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Keeps the counters file up to date: what happens is counted by the agents as it happens, what is a position or a size is copied over by a
- * thread of this class, ten times a second, so that the data path pays nothing for being watched. The same thread looks for what is an event.
+ * Keeps the node's counters file up to date. The agents count occurrences, such as fsyncs, as they happen. A monitor thread samples positions and
+ * sizes ten times a second, so that monitoring costs the data path nothing. The same thread detects changes that should be logged as events.
  */
 public final class EngineMonitor implements AutoCloseable {
     private static final long SAMPLE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -81,7 +81,10 @@ public final class EngineMonitor implements AutoCloseable {
     private boolean isClockFar;
     private volatile boolean running;
     private MemberTls tls = MemberTls.off();
-    /** Guarded by this object, as is every use of the counters on a thread that nobody waits for before they are unmapped. */
+    /**
+     * Guarded by this object's monitor. Threads that are not joined before the counters are unmapped must also hold that lock whenever they use the
+     * counters.
+     */
     private boolean closed;
     private long lastErrorCount;
     private NodeStatus lastStatus;
@@ -104,9 +107,9 @@ public final class EngineMonitor implements AutoCloseable {
     }
 
     /**
-     * @param settings of the node.
-     * @param nodeId   of the member; 0 for a single node.
-     * @param events   takes what happens.
+     * Creates the counters, and starts the Prometheus endpoint if a port is configured.
+     *
+     * @param nodeId the member id, or 0 for a single node.
      */
     public static EngineMonitor open(final NodeSettings settings, final int nodeId, final EventLog events) {
         final EffectiveConfiguration configuration = settings.configuration();
@@ -142,7 +145,10 @@ public final class EngineMonitor implements AutoCloseable {
         return configuration.directory(ConfigKeys.COUNTERS_DIR, settings.dataDirectory()).resolve(configuration.text(ConfigKeys.COUNTERS_FILE));
     }
 
-    /** A full disk keeps nobody from reading: the counters are in memory then, and only Prometheus shows them. */
+    /**
+     * Creates the counters file. If the disk is full, the counters are kept in memory instead, so that the node can still start and serve reads. The
+     * Prometheus endpoint still exports them.
+     */
     private static EngineCounters countersIn(
         final Path file, final int errorLogLength, final int nodeId, final EpochClock clock, final ErrorWatch errorWatch) {
         try {
@@ -162,13 +168,15 @@ public final class EngineMonitor implements AutoCloseable {
         return statistics;
     }
 
-    /** Called before the pipeline is observed. */
+    /** Sets the TLS state to report. Must be called before the pipeline is observed. */
     public void observe(final MemberTls observedTls) {
         tls = observedTls;
     }
 
     /**
-     * @param memberId {@link EventLog#NO_MEMBER} for a single node.
+     * Starts sampling the pipeline and the storage, unless background threads are disabled.
+     *
+     * @param memberId the member id, or {@link EventLog#NO_MEMBER} for a single node.
      */
     public void observe(final Pipeline observedPipeline, final NodeStorage observedStorage, final EngineFailure observedFailure, final int memberId) {
         pipeline = observedPipeline;
@@ -191,7 +199,7 @@ public final class EngineMonitor implements AutoCloseable {
         disk.start();
     }
 
-    /** The node did not come so far that it could be observed. */
+    /** Records in the counters that the node failed during startup, before sampling began. */
     public void onStartFailed(final Throwable cause) {
         sampleFallbacks();
         counters.onError(cause);
@@ -205,7 +213,7 @@ public final class EngineMonitor implements AutoCloseable {
                 lookForEvents();
                 pollRecording(counters, errorWatch);
             } catch (final OutOfMemoryError ex) {
-                // The next sample tries again.
+                // Survive a temporary lack of heap. The next sample tries again.
             }
             LockSupport.parkNanos(SAMPLE_INTERVAL_NS);
         }
@@ -218,7 +226,7 @@ public final class EngineMonitor implements AutoCloseable {
             try {
                 watch.tick(nowNs);
             } catch (final RuntimeException ex) {
-                // The counters are worth more than the events: these end here, and say so.
+                // The counters matter more than the events, so report the error, stop watching for events, and keep sampling.
                 watch = null;
                 onError(ex);
             }
@@ -257,7 +265,7 @@ public final class EngineMonitor implements AutoCloseable {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
             counters.onError(failure.cause());
             new LifeEvents(events).onFailed(failure.cause());
-            // Last, so that a full heap does not swallow the failure.
+            // Set last, so that the failure is recorded again if an OutOfMemoryError interrupted the calls above.
             failureRecorded = true;
         } else if (!failureRecorded) {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_RUNNING);
@@ -305,7 +313,7 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.FALLBACKS, fallbacksLogged);
     }
 
-    /** Once for each entry: a person is needed. */
+    /** Records an error for an entry that no member can supply, once per entry. An operator must intervene. */
     private void recordUnrepairable(final long entry) {
         if (entry != unrepairableRecorded) {
             unrepairableRecorded = entry;
@@ -315,7 +323,7 @@ public final class EngineMonitor implements AutoCloseable {
         }
     }
 
-    /** Once for each time that the wall clock goes astray. */
+    /** Publishes the clock offset, and records an error each time the wall clock moves far away from log time. */
     private void recordClock(final long offsetMs) {
         final boolean isFar = ClockNotice.isFar(offsetMs);
         if (isFar && !isClockFar) {
@@ -367,7 +375,10 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.TRANSFER_DROPPED, counts.transferMessagesDropped.get());
     }
 
-    /** Any thread: an error that does not stop the node. What a driver reports after the end concerns nobody. */
+    /**
+     * Records an error that does not stop the node. Errors reported after close, as a media driver may do, are ignored. May be called from any
+     * thread.
+     */
     public synchronized void onError(final Throwable error) {
         if (!closed) {
             counters.onError(error);
@@ -375,12 +386,12 @@ public final class EngineMonitor implements AutoCloseable {
         }
     }
 
-    /** Any thread; after the end what it was then. */
+    /** Returns the number of recorded errors, or the final count after close. May be called from any thread. */
     public synchronized long errorCount() {
         return closed ? lastErrorCount : counters.counter(EngineCounter.ERRORS).get();
     }
 
-    /** @return the counters; after the close, their last values. */
+    /** Returns the current values of the counters, or their final values after close. */
     public synchronized NodeStatus status() {
         return closed ? lastStatus : counters.status();
     }
@@ -422,7 +433,8 @@ public final class EngineMonitor implements AutoCloseable {
         if (sampler != null) {
             LockSupport.unpark(sampler);
             ThreadEnd.await(sampler);
-            // A thread that has ended still refers to its context class loader. Also, a second close must not write to the unmapped counters.
+            // Drop the reference, because a terminated thread still retains its context class loader. This also keeps a second close from writing to
+            // the unmapped counters.
             sampler = null;
             disk.stop();
             sampleOnce();
@@ -445,7 +457,7 @@ public final class EngineMonitor implements AutoCloseable {
         }
     }
 
-    /** Counts on the agents' threads; each counter has one writing thread. */
+    /** Updates counters directly on the agents' threads. Each counter has a single writing thread. */
     private static final class Statistics implements EngineStatistics {
         private final EngineCounters counters;
         private final SnapshotEvents snapshots;
@@ -457,9 +469,9 @@ public final class EngineMonitor implements AutoCloseable {
         private final AtomicCounter forceTimeMax;
         private final LatencyHistogram fsyncTimes = new LatencyHistogram();
         private final AtomicCounter[] dutyCycleMax = new AtomicCounter[AgentRole.values().length];
-        /** Set before the agents start. */
+        /** Assigned before the agents start, which makes it visible to their threads. */
         private SnapshotUpkeep upkeep;
-        /** Of the snapshot in progress. Owner: the Snapshotter. */
+        /** The reason for the snapshot in progress. Owned by the Snapshotter's thread. */
         private Reason snapshotReason = Reason.NONE;
         private long copiedBytesBefore;
 

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Compares Aeron and Agrona on the class path with the versions that Cairn is built for. Cairn extends classes of Aeron's media driver, which change
- * between minor versions; unchecked, a mismatch is a {@link NoSuchMethodError} on some thread at some later time.
+ * Checks the Aeron and Agrona versions on the class path against those that Cairn was built for. Cairn extends classes of Aeron's media driver, which
+ * change between minor versions. Without this check, a mismatch would surface later as a {@link NoSuchMethodError} on an arbitrary thread.
  */
 public final class LibraryVersions {
     static final String AERON = "1.51";
@@ -17,9 +17,10 @@ public final class LibraryVersions {
     }
 
     /**
-     * Refuses unsupported versions. A single node uses no Aeron and little of Agrona, so it refuses only another major version of Agrona.
+     * Throws if a library version is unsupported. A single node uses no Aeron and little of Agrona, so it rejects only a different major version of
+     * Agrona.
      *
-     * @param usesAeron true for a member of a cluster and for a remote client.
+     * @param usesAeron true for a cluster member or a remote client.
      */
     public static void check(final boolean usesAeron) {
         final List<String> found = new ArrayList<>();
@@ -33,7 +34,7 @@ public final class LibraryVersions {
         }
     }
 
-    /** @return a warning about an unsupported Agrona that {@link #check} let pass; empty otherwise. */
+    /** Returns a warning if Agrona's version is unsupported although {@link #check} accepted it, or else an empty list. */
     static List<String> warnings() {
         final List<String> found = new ArrayList<>();
         compare("agrona", agronaVersion(), AGRONA, found);
@@ -51,7 +52,7 @@ public final class LibraryVersions {
             ": import io.cairn:cairn-bom and remove other versions from your build (docs/api.md)";
     }
 
-    /** By reflection, because the compiler would inline the constant. */
+    /** Reads Aeron's VERSION constant by reflection, because the compiler would inline the value from build time. */
     private static String aeronVersion(final String className) {
         try {
             return (String)Class.forName(className).getField("VERSION").get(null);
@@ -60,7 +61,10 @@ public final class LibraryVersions {
         }
     }
 
-    /** Agrona has no version class. @return null where it is unknown, as in a shaded jar, whose manifest is the application's. */
+    /**
+     * Reads Agrona's version from its module or jar manifest, because it has no version class. Returns null if the version is unknown, as in a shaded
+     * jar.
+     */
     private static String agronaVersion() {
         try {
             final Class<?> type = Class.forName("org.agrona.SemanticVersion");

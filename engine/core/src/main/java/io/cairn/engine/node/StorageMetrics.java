@@ -8,11 +8,7 @@ import io.cairn.engine.status.EngineCounters;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.Reason;
 
-/**
- * Samples what the node writes and stores, the room on its volume, and its write stalls.
- *
- * <p>Owner: the monitor's thread.
- */
+/** Samples the counters for bytes written, disk usage, free space and write stalls. Owned by the monitor thread. */
 final class StorageMetrics {
     private final EngineCounters counters;
     private final SnapshotStore snapshots;
@@ -32,7 +28,7 @@ final class StorageMetrics {
         stalls = new StallWatch(events);
     }
 
-    /** @return the counter of the snapshots that were taken for a reason; null for {@link Reason#NONE}. */
+    /** Returns the counter of snapshots taken for the given reason, or null for {@link Reason#NONE}. */
     static EngineCounter snapshotsBy(final Reason reason) {
         return switch (reason) {
             case NONE -> null;
@@ -54,7 +50,7 @@ final class StorageMetrics {
         return whole == 0 ? 0 : Math.round(100.0 * part / whole);
     }
 
-    /** @param liveBytes in the live pages of the state. */
+    /** @param liveBytes the total size of the state's live pages, used to compute space amplification. */
     void sample(final long liveBytes, final long nowNs) {
         sampleSnapshots();
         final long logBytes = positions.appliedBytes.get();
@@ -85,7 +81,10 @@ final class StorageMetrics {
         set(EngineCounter.SNAPSHOT_REMOVAL_FAILURES, snapshots.damage().failedRemovalCount());
     }
 
-    /** The time since the last sample goes to the latest reason, which changes much less often. */
+    /**
+     * Attributes all stall time since the last sample to the latest stall reason. This is accurate enough because the reason rarely changes between
+     * samples.
+     */
     private void sampleStalls(final long nowNs) {
         final long addedNs = positions.writeLimit.stalledNs - stalledNs;
         final Reason latest = positions.writeLimit.stallReason;
