@@ -17,7 +17,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** What a backup directory holds, and which snapshot and entries make up a requested state. It only reads. One thread. */
+/** A read-only index of a backup directory. It determines which snapshot and log entries are needed to restore a requested state. Not thread-safe. */
 public final class BackupCatalog {
     private final StorageIo io;
     private final Path dir;
@@ -26,7 +26,7 @@ public final class BackupCatalog {
     private final NavigableMap<Long, SnapshotManifest> snapshots = new TreeMap<>();
     private final LogArchive log;
 
-    /** Reads the manifests and the headers of the log files. */
+    /** Reads the snapshot manifests and the log file headers in a backup directory. */
     public BackupCatalog(final StorageIo io, final Path dir, final ReadPace pace) {
         this.io = io;
         this.dir = dir;
@@ -36,12 +36,12 @@ public final class BackupCatalog {
         log = new LogArchive(io, dir, pace);
     }
 
-    /** @return whether a backup of this release has written the directory. */
+    /** Returns true if the directory contains {@code backup.info}, which backups made by older releases lack. */
     public static boolean isBackup(final StorageIo io, final Path dir) {
         return io.exists(dir.resolve(BackupInfo.FILE_NAME));
     }
 
-    /** @return whether {@code backup.info} or a manifest says which history the directory holds. */
+    /** Returns true if {@code backup.info} or a snapshot manifest identifies the history that the directory holds. */
     public boolean hasHistory() {
         return stored != null || !snapshots.isEmpty();
     }
@@ -50,25 +50,28 @@ public final class BackupCatalog {
         return log;
     }
 
-    /** By index. */
+    /** Returns the backup's snapshots, keyed by their last log index. */
     NavigableMap<Long, SnapshotManifest> snapshots() {
         return snapshots;
     }
 
-    /** The last completed backup, derived from the files where {@code backup.info} does not say; null if there is nothing to go by. */
+    /**
+     * Returns the record of the last completed backup. Without a readable {@code backup.info} it is derived from the files, and is null if there are
+     * no snapshots either.
+     */
     BackupInfo info() {
         if (stored != null || snapshots.isEmpty()) {
             return stored;
         }
         final LogPoint end = end();
         final long historyId = History.of(snapshots.lastEntry().getValue());
-        // Where the earlier history ended is unknown, so everything up to the first snapshot of this one is kept.
+        // The end of the earlier history is unknown, so everything up to the first snapshot of the current history is protected from retention.
         final long inheritedIndex = snapshots.values().stream().filter(manifest -> History.of(manifest) != historyId)
             .mapToLong(manifest -> snapshots.higherKey(manifest.index())).max().orElse(0);
         return new BackupInfo(historyId, inheritedIndex, end.index(), end.term(), 0, 0);
     }
 
-    /** The last entry that can be restored. */
+    /** Returns the last log entry that can be restored from this backup. */
     LogPoint end() {
         return log.reach(LogPoint.of(snapshot(null)), Long.MAX_VALUE);
     }
@@ -77,7 +80,7 @@ public final class BackupCatalog {
         return name == null && !snapshots.isEmpty() ? snapshots.lastEntry().getValue() : new SnapshotCopy(io, dir, dir).find(name);
     }
 
-    /** @return the runs of consecutive entries that can be restored, oldest first. */
+    /** Returns the ranges of consecutive entries that a restore can stop at, oldest first. */
     public List<Span> spans() {
         final List<Span> spans = new ArrayList<>();
         for (final SnapshotManifest manifest : snapshots.values()) {
@@ -90,7 +93,7 @@ public final class BackupCatalog {
         return spans;
     }
 
-    /** @return one line for each damaged log file, and one if the last backup is incomplete. Reads every byte of the log. */
+    /** Reads all log files in full. Returns one message for each damaged file, and one more if the last backup is incomplete. */
     public List<String> verifyLog() {
         final List<String> findings = new ArrayList<>();
         log.verify(0).forEach(path -> findings.add(path + ": this log file is damaged"));
@@ -101,7 +104,7 @@ public final class BackupCatalog {
         return findings;
     }
 
-    /** @param name of a snapshot, to restore exactly its state; null for everything in the backup. */
+    /** Plans a restore of exactly the named snapshot, or of the newest state in the backup if {@code name} is null. */
     public Plan plan(final String name) {
         final SnapshotManifest snapshot = snapshot(name);
         if (name != null) {
@@ -114,7 +117,7 @@ public final class BackupCatalog {
         return plan(snapshot, end());
     }
 
-    /** Why the newest readable state may be older than the last backup; null if it is not. */
+    /** Returns the reason that the newest restorable state may be older than the last backup, or null if the backup is complete. */
     private String incompleteness() {
         if (stored != null) {
             return stored.index() == 0 ? "no backup into this directory has finished" : !end().isBefore(stored.index(), stored.term()) ? null :
@@ -127,7 +130,11 @@ public final class BackupCatalog {
             .map(finding -> "the newest snapshot cannot be read (" + finding + ")").orElse(null);
     }
 
-    /** @param name of the snapshot to start from; null for the nearest. */
+    /**
+     * Plans a restore up to the entry at {@code index}.
+     *
+     * @param name the snapshot to start from, or null for the newest one at or before that entry.
+     */
     public Plan planUntil(final String name, final long index) {
         final SnapshotManifest named = snapshot(name);
         final Long nearest = snapshots.floorKey(index);
@@ -143,7 +150,7 @@ public final class BackupCatalog {
         throw notCovered("entry " + index, span -> span.lastIndex() < index);
     }
 
-    /** @return the last entry logged at or before a time. */
+    /** Returns the index of the last entry logged at or before the given time. */
     public long indexAt(final Instant time) {
         snapshot(null);
         final long offsetMs = info().clockOffsetMs();
@@ -164,7 +171,7 @@ public final class BackupCatalog {
         return index < 0 ? "outside the backup" : "entry " + index;
     }
 
-    /** −1 unless the backup shows that no later entry was logged before that time. */
+    /** Returns the last entry at or before a log time, or −1 if the backup cannot rule out that a later entry was also logged by then. */
     private long indexAtLogTime(final long timeMs) {
         for (final SnapshotManifest manifest : snapshots.descendingMap().values()) {
             if (manifest.timestampMs() <= timeMs) {
@@ -197,11 +204,11 @@ public final class BackupCatalog {
         return new Plan(snapshot, last.index(), last.timestampMs());
     }
 
-    /** Consecutive entries, both ends included, with their log times. */
+    /** An inclusive range of consecutive entries, with the timestamps of the first and the last. */
     public record Span(long firstIndex, long firstMs, long lastIndex, long lastMs) {
     }
 
-    /** A state to restore: a snapshot, and the last entry to append after it with its log time. */
+    /** Describes a restore: the snapshot to start from, and the index and timestamp of the last entry to append after it. */
     public record Plan(SnapshotManifest snapshot, long index, long timestampMs) {
     }
 }

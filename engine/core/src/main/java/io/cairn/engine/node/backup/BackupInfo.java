@@ -9,12 +9,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file {@code backup.info}: one checksummed line about the last completed backup. It lets a restore notice that files are missing.
+ * The file {@code backup.info}: one checksummed line that describes the last completed backup. It lets a restore detect missing files.
  *
- * @param inheritedIndex entries up to here belong to earlier histories, and retention leaves them alone; 0 for none.
- * @param index          last entry of that backup; 0 until one completes.
- * @param currentAtMs    the backup holds every write acknowledged before this wall-clock time; 0 if none is known.
- * @param clockOffsetMs  log time minus wall clock.
+ * @param inheritedIndex entries up to this index belong to earlier histories and are exempt from retention; 0 if there are none.
+ * @param index the last entry of that backup, or 0 until a backup has completed.
+ * @param currentAtMs the backup holds every write acknowledged before this wall-clock time; 0 if unknown.
+ * @param clockOffsetMs log time minus wall-clock time.
  */
 record BackupInfo(long historyId, long inheritedIndex, long index, long term, long currentAtMs, long clockOffsetMs) {
     static final String FILE_NAME = "backup.info";
@@ -22,7 +22,7 @@ record BackupInfo(long historyId, long inheritedIndex, long index, long term, lo
     private static final Pattern TEXT =
         Pattern.compile("history=(\\p{XDigit}+) inherited=(\\d+) index=(\\d+) term=(\\d+) current=(\\d+) clock=(-?\\d+)");
 
-    /** @return null if the file is missing or damaged. */
+    /** Reads {@code backup.info}, or returns null if the file is missing or damaged. */
     static BackupInfo read(final StorageIo io, final Path dir) {
         final Matcher fields = TEXT.matcher(Objects.requireNonNullElse(line(io, dir).read(), ""));
         return !fields.matches() ? null : new BackupInfo(
@@ -30,7 +30,7 @@ record BackupInfo(long historyId, long inheritedIndex, long index, long term, lo
             Long.parseLong(fields.group(4)), Long.parseLong(fields.group(5)), Long.parseLong(fields.group(6)));
     }
 
-    /** Atomic, and durable on return. */
+    /** Replaces {@code backup.info} atomically. The new file is durable when this method returns. */
     void write(final StorageIo io, final Path dir) {
         line(io, dir).write("history=" + Long.toHexString(historyId) + " inherited=" + inheritedIndex + " index=" + index + " term=" + term +
             " current=" + currentAtMs + " clock=" + clockOffsetMs);

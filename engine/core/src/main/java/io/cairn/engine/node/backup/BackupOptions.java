@@ -7,17 +7,17 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * The settings of one backup or restore, as {@code Backup} documents them.
+ * The settings of one backup or restore; {@code Backup} documents them for users.
  *
- * @param throttle       limits all reads.
- * @param retain         snapshots to keep; 0 for all.
- * @param includesLog    whether the log between snapshots is copied.
- * @param isStaleAllowed whether the source need not be current.
+ * @param throttle limits the rate of all reads.
+ * @param retain the number of snapshots to keep, or 0 to keep all.
+ * @param includesLog true to also copy the log between snapshots.
+ * @param isStaleAllowed true if the source may lack the latest acknowledged writes.
  */
 public record BackupOptions(
     StorageIo io, Path directory, CopyThrottle throttle, int retain, boolean includesLog, boolean isStaleAllowed,
     SnapshotCopy.Progress progress) {
-    /** @return what the directory holds now. */
+    /** Scans the backup directory and returns its current contents. */
     public BackupCatalog catalog() {
         return new BackupCatalog(io, directory, throttle);
     }

@@ -12,21 +12,31 @@ import java.nio.ByteOrder;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A member's side of a backup by another process: its {@link SnapshotFiles}, its log time and its log. A session opens only once the member has
- * confirmed that it is current. Queries have the layout of {@link SnapshotFiles}. One thread.
+ * The member's side of a backup that another process runs. It serves the member's {@link SnapshotFiles}, log time and log entries, using the query
+ * layout of {@link SnapshotFiles}. Unless stale data is allowed, a session opens only after the member has confirmed that it has every acknowledged
+ * write. Not thread-safe.
  */
 public final class BackupSession implements Version {
-    /** As the least index of a session: the member need not be current. */
+    /** Passed as the {@code leastIndex} of {@link #open} to accept a member that may lack the latest acknowledged writes. */
     public static final long STALE_ALLOWED = -1;
 
-    /** Answers {@link NodeSource#logTimeMs} as i64. A member that does not know this query has not confirmed that it is current either. */
+    /**
+     * Query that returns {@link NodeSource#logTimeMs} as an i64. A member of a release without this query also does not confirm that it is up to
+     * date.
+     */
     static final byte CLOCK = 6;
-    /** Reads a batch of at most {@code length} entries from index {@code position}, and answers {@code i64 size}. */
+    /** Query that loads a batch of at most {@code length} entries from index {@code position} on, and returns its size in bytes as an i64. */
     static final byte LOAD_LOG = 7;
-    /** Answers bytes of that batch from {@code position}: one entry may be longer than a message. */
+    /**
+     * Query that returns bytes of the loaded batch from offset {@code position}. Batches are read in pieces because one entry may exceed the message
+     * size.
+     */
     static final byte READ_LOG = 8;
 
-    /** Short, because other readers wait meanwhile; the client then tries the next member, and later this one again. */
+    /**
+     * The timeout for confirming that the member is up to date. It is short because other readers are blocked meanwhile; the client tries the next
+     * member and returns to this one later.
+     */
     private static final long CONFIRM_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final NodeSource node;
@@ -45,14 +55,14 @@ public final class BackupSession implements Version {
     }
 
     /**
-     * @param pause      called while waiting.
-     * @throws EngineException if the member cannot confirm in time that it is current.
+     * @param pause called repeatedly while waiting.
+     * @throws EngineException if the member cannot confirm in time that it has every acknowledged write.
      */
     public static BackupSession open(final NodeSource node, final long leastIndex, final Runnable pause) {
         return new BackupSession(node, node.awaitCurrent(leastIndex == STALE_ALLOWED, CONFIRM_NS, pause), leastIndex != STALE_ALLOWED);
     }
 
-    /** @return the index that the backup must include. */
+    /** Returns the log index that the backup must include at least. */
     @Override
     public long index() {
         return index;

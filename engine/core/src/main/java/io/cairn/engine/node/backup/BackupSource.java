@@ -6,30 +6,30 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * What a backup reads.
+ * The snapshots and log that a backup reads from.
  *
- * @param log           the source's entries.
- * @param directory     the data directory whose log after the newest snapshot is copied too; null if the snapshot is all there is to copy.
- * @param leastIndex    that the newest snapshot must include.
- * @param currentAtMs   the source has every write acknowledged before this wall-clock time; 0 if that was not confirmed.
- * @param clockOffsetMs log time minus wall clock, or {@link ClockFile#UNKNOWN}.
+ * @param directory the data directory whose log after the newest snapshot is copied too, or null if the backup ends at that snapshot.
+ * @param leastIndex the index that the newest snapshot must include.
+ * @param currentAtMs the source has every write acknowledged before this wall-clock time; 0 if that was not confirmed.
+ * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
  */
 public record BackupSource(
     StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long leastIndex, long currentAtMs, long clockOffsetMs) {
-    /** A smaller offset is within the error of measuring it. */
+    /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
 
     /**
-     * @param logTimeMs  that the source reported, or {@link ClockFile#UNKNOWN}.
-     * @param askedMs    wall clock before it was asked.
-     * @param answeredMs wall clock after it answered.
-     * @return the smallest clock offset that explains the answer, or {@link ClockFile#UNKNOWN}.
+     * Returns the smallest offset between log time and the wall clock that is consistent with a source's answer, or {@link ClockFile#UNKNOWN}.
+     *
+     * @param logTimeMs the log time that the source reported, or {@link ClockFile#UNKNOWN}.
+     * @param askedMs the wall-clock time before the request.
+     * @param answeredMs the wall-clock time after the response.
      */
     public static long offsetMs(final long logTimeMs, final long askedMs, final long answeredMs) {
         return logTimeMs == ClockFile.UNKNOWN ? logTimeMs : logTimeMs - Math.max(askedMs, Math.min(logTimeMs, answeredMs));
     }
 
-    /** The offset to record: that of the previous backup if the source knows none. */
+    /** Returns the clock offset to record in the backup, or {@code previousMs} if the source's offset is unknown. */
     long clockOffsetMsOr(final long previousMs) {
         return clockOffsetMs == ClockFile.UNKNOWN ? previousMs : Math.abs(clockOffsetMs) < OFFSET_MIN_MS ? 0 : clockOffsetMs;
     }

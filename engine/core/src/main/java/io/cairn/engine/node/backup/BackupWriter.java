@@ -22,17 +22,17 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * One run of a backup. One thread.
+ * Performs one backup run. Not thread-safe.
  *
- * <p>Crash argument: every file appears by an atomic rename after it was fsynced and verified, in this order.
+ * <p>Crash safety: every file is fsynced and verified, then published by an atomic rename. The order is:
  * <ol>
- *   <li>{@code backup.info} names the source's history, before any file of that history exists.</li>
- *   <li>Log files. They come before the snapshot, so the newest snapshot never lacks entries that the last completed run had, and so the source has
- *       little time to compact them.</li>
- *   <li>Snapshots, bases first; then retention removes old ones.</li>
- *   <li>{@code backup.info} records the new last entry; then log files that no snapshot needs are deleted.</li>
+ * <li>{@code backup.info} records the source's history id, before any file of that history exists.</li>
+ * <li>Log files are copied. They precede the snapshot so that the newest snapshot never lacks entries that the last completed run had, and so that
+ * the source has little time to compact them.</li>
+ * <li>Snapshots are copied, each after the ones it depends on. Retention then removes old ones.</li>
+ * <li>{@code backup.info} records the new last entry. Log files that no snapshot needs are then deleted.</li>
  * </ol>
- * After a crash the directory therefore restores to the last completed backup or a later state, and the next run does the rest.
+ * After a crash the directory therefore restores to the last completed backup or a later state, and the next run completes the work.
  */
 public final class BackupWriter implements SnapshotCopy.Target {
     private static final int ATTEMPTS = 5;
@@ -47,7 +47,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private boolean isTailSkipped;
     private boolean wasDamaged;
 
-    /** Nothing happens yet. */
+    /** Prepares a backup. No file is touched until {@link #run}. */
     public BackupWriter(final BackupOptions options, final BackupSource source) {
         this.options = options;
         this.source = source;
@@ -55,7 +55,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         dir = options.directory();
     }
 
-    /** @return the outcome, once everything is durable. */
+    /** Runs the backup, and returns once all copied files are durable. */
     public Outcome run() {
         final Path absolute = dir.toAbsolutePath().normalize();
         if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(io, absolute.getParent())) {
@@ -79,7 +79,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         }
     }
 
-    /** @return the refusal of a node's snapshot directory as a target. */
+    /** Returns the error for an attempt to back up into a node's own snapshot directory. */
     public static EngineException ownSnapshots(final Path dir) {
         return new EngineException(dir + ": here a node keeps its own snapshots; name a directory outside of it");
     }
@@ -125,13 +125,17 @@ public final class BackupWriter implements SnapshotCopy.Target {
         before.log().sync();
     }
 
-    /** Refuses a source of another history, unless it was restored from the very end of this backup. Returns the information to continue from. */
+    /**
+     * Rejects a source whose history differs from the backup's, unless it was restored from the backup's last entry. Returns the backup record to
+     * continue from.
+     */
     private BackupInfo admit(final List<SnapshotManifest> incoming) {
         final SnapshotManifest top = incoming.get(incoming.size() - 1);
         final long historyId = source.directory() == null ? History.of(top) : source.directory().historyId(top);
         final BackupInfo info = before.info();
         if (info == null || info.index() == 0 && before.snapshots().isEmpty()) {
-            // A first run that was interrupted may have left only parts, which the source has cleaned away since.
+            // The check is skipped for the same history: an interrupted first run may have left only old chain files that the source has since
+            // cleaned away.
             if (info == null || info.historyId() != historyId) {
                 checkUnreadable(incoming);
             }
@@ -149,7 +153,10 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return new BackupInfo(historyId, end.index(), end.index(), end.term(), info.currentAtMs(), info.clockOffsetMs());
     }
 
-    /** Without a restorable snapshot, only a name in common shows that the snapshots are the source's. */
+    /**
+     * Rejects a directory whose snapshots are all unrestorable, unless one has the same name as a snapshot of the source. Nothing else shows that
+     * they belong to the source.
+     */
     private void checkUnreadable(final List<SnapshotManifest> incoming) {
         final List<String> names = new SnapshotVerifier(io).names(dir);
         if (!names.isEmpty() && incoming.stream().map(SnapshotManifest::name).noneMatch(names::contains)) {
@@ -157,7 +164,10 @@ public final class BackupWriter implements SnapshotCopy.Target {
         }
     }
 
-    /** A data directory that was copied by hand has the identity of its original, but not its later entries. */
+    /**
+     * Rejects a source whose log does not continue the backup's newest snapshot. A data directory that was copied by hand keeps the original's
+     * history id, but its later entries differ.
+     */
     private void checkNotForked(final SnapshotManifest top) {
         final Long index = before.snapshots().lowerKey(top.index());
         if (index != null && index.equals(before.snapshots().lastKey())) {
@@ -173,7 +183,10 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return new EntryCursor(point).wrap(source.log().read(point.index() + 1, point.index() + 1)).next();
     }
 
-    /** An idle node logs ticks, which alone are not worth a file. */
+    /**
+     * Returns true if the source's log has writes that the backup lacks, or contradicts the backup's log. The tick entries of an idle node alone do
+     * not justify a new log file.
+     */
     private boolean hasNewWrites(final LogPoint snapshot, final SegmentLogSource.Tail tail) {
         final LogPoint held = before.log().reach(snapshot, Long.MAX_VALUE);
         return held.index() < tail.lastWriteIndex() || held.index() > snapshot.index() && !held.equals(tail.end()) && !isContinued(held);
@@ -186,13 +199,17 @@ public final class BackupWriter implements SnapshotCopy.Target {
         incoming.forEach(manifest -> names.add(manifest.name()));
         boolean isReached = false;
         for (final SnapshotManifest from : all.headMap(all.lastKey()).values()) {
-            // No restore starts from a part, so the log after one is of use only if the log before it is here.
+            // A restore cannot start from a snapshot whose chain is incomplete, so the log after it is useful only if the log before it was copied
+            // too.
             final boolean isPart = !before.snapshots().containsKey(from.index()) && from.oldest() != null && !names.contains(from.oldest());
             isReached = (isReached || !isPart) && copyLog(LogPoint.of(from), LogPoint.of(all.higherEntry(from.index()).getValue()));
         }
     }
 
-    /** Continues from the last file that the source agrees with, and returns whether the archive now leads from one entry to the other. */
+    /**
+     * Copies the missing entries between two log positions, continuing from the last archived file that matches the source. Returns true if the
+     * archive now covers the whole range.
+     */
     private boolean copyLog(final LogPoint from, final LogPoint to) {
         final LogArchive log = before.log();
         if (!leads(from, to)) {
@@ -247,7 +264,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         }
     }
 
-    /** The gaps since the previous run; after damage, all of them. */
+    /** Returns the gaps in the backup's log since the previous run, or all gaps if damage was found. */
     private List<Gap> gaps(final List<BackupCatalog.Span> spans) {
         final List<Gap> gaps = new ArrayList<>();
         long covered = wasDamaged ? Math.min(previous.index(), spans.get(0).lastIndex()) : previous.index();
@@ -260,11 +277,11 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return gaps;
     }
 
-    /** Entries that a restore cannot stop at, both ends included. */
+    /** An inclusive range of entries that the backup lacks, so that a restore cannot stop at any of them. */
     public record Gap(long firstIndex, long lastIndex) {
     }
 
-    /** The result of a run, as {@code Backup.Report} documents it. */
+    /** The result of a backup run; {@code Backup.Report} documents the fields. */
     public record Outcome(SnapshotCopy.Result copy, long index, long timestampMs, boolean isCurrent, List<Gap> gaps, List<String> warnings) {
     }
 }

@@ -16,14 +16,14 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** The data directory of a running or stopped node, read without its lock. One thread. */
+/** Reads the data directory of a running or stopped node as a backup source, without taking its lock. Not thread-safe. */
 public final class DirectorySource implements AutoCloseable {
     private final StorageIo io;
     private final Path dir;
     private final Path logDirectory;
     private final SegmentLogSource log;
 
-    /** @throws EngineException if a restore into the directory has not finished. */
+    /** @throws EngineException if the directory holds an unfinished restore, or is marked as diverged. */
     public DirectorySource(final StorageIo io, final Path dir) {
         RestoreMarker.check(io, dir);
         new DivergedMarker(io, dir).check();
@@ -33,13 +33,16 @@ public final class DirectorySource implements AutoCloseable {
         log = new SegmentLogSource(io, logDirectory);
     }
 
-    /** @return whether a node or a restore has used the directory. */
+    /** Returns true if a node or a restore has used the directory as a data directory. */
     public static boolean isDataDirectory(final StorageIo io, final Path dir) {
         return Stream.of(MachineIdentity.FILE_NAME, NodeStorage.WAL_DIRECTORY, RestoreMarker.FILE_NAME)
             .anyMatch(name -> io.exists(dir.resolve(name)));
     }
 
-    /** @return the source. Only a single node's is known to be current: a member's files do not say what the others have committed. */
+    /**
+     * Returns the directory as a backup source. Only a single node's directory counts as up to date, because a member's files do not show what the
+     * other members have committed.
+     */
     public BackupSource open(final Path snapshots, final boolean isStaleAllowed, final long nowMs) {
         final long offsetMs = new ClockFile(io, dir).read();
         if (WriteAheadLog.isFormatted(io, logDirectory)) {

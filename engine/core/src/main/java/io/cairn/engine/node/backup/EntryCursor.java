@@ -9,8 +9,8 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Reads batches of entries and checks that each entry is intact and continues the previous one. An entry is the first 40 bytes of a log record
- * ({@link RecordDescriptor}) with the chain unmasked, then the payload without padding. One thread.
+ * Iterates over batches of backup log entries, checking that each entry is intact and continues the previous one. An entry consists of the first 40
+ * bytes of a log record ({@link RecordDescriptor}) with the chain checksum unmasked, followed by the payload without padding. Not thread-safe.
  */
 final class EntryCursor {
     private static final int HEADER_LENGTH = RecordDescriptor.CHAIN_OFFSET + Integer.BYTES;
@@ -30,7 +30,7 @@ final class EntryCursor {
         chain = previous.chain();
     }
 
-    /** Encodes the reader's current entry and returns the offset after it. */
+    /** Encodes the reader's current entry at offset {@code at}, and returns the offset after it. */
     static int encode(final LogReader reader, final MutableDirectBuffer buffer, final int at) {
         final DirectBuffer payload = reader.payload();
         final int length = payload.capacity();
@@ -46,14 +46,14 @@ final class EntryCursor {
         return at + HEADER_LENGTH + length;
     }
 
-    /** Continues with the next batch. */
+    /** Moves to the start of a new batch, which must continue the last entry read. */
     EntryCursor wrap(final DirectBuffer buffer) {
         batch.wrap(buffer);
         end = 0;
         return this;
     }
 
-    /** @return false at the end of the batch, and before an entry that is damaged or does not continue the previous one. */
+    /** Advances to the next entry. Returns false at the end of the batch, or if that entry is damaged or does not continue the previous one. */
     boolean next() {
         final int available = batch.capacity() - end - HEADER_LENGTH;
         if (available < 0) {
@@ -75,10 +75,10 @@ final class EntryCursor {
         return true;
     }
 
-    /** Skips all valid entries of the batch and returns their length in bytes. */
+    /** Advances past all valid entries of the batch, and returns their total length in bytes. */
     int skipValid() {
         while (next()) {
-            // Moving over an entry verifies it.
+            // next() verifies each entry, so there is nothing else to do.
         }
         return end;
     }
@@ -99,7 +99,7 @@ final class EntryCursor {
         return new LogPoint(index, term, timestampMs, chain);
     }
 
-    /** @return the result of {@link WriteAheadLog#append} for the current entry. */
+    /** Appends the current entry to a log, and returns the result of {@link WriteAheadLog#append}. */
     long appendTo(final WriteAheadLog log) {
         return log.append(
             batch.getShort(offset + RecordDescriptor.TYPE_OFFSET) & 0xFFFF, batch.getShort(offset + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF,

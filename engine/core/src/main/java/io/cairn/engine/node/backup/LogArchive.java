@@ -21,11 +21,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The log files of a backup, named {@code SEQUENCE-FIRST-LAST.log}. A file continues a snapshot or another file only if the chain checksums match.
- * Where two files continue the same entry, the one written later counts: the log at the end of a data directory may hold entries that were not
- * committed, and a later backup supersedes them without changing a file.
+ * The log files of a backup, named {@code SEQUENCE-FIRST-LAST.log}. A file continues a snapshot or another file only if the chain checksums match. If
+ * two files continue the same entry, the newer one wins. This lets a later backup supersede uncommitted entries that were copied from the end of a
+ * data directory's log, without modifying any file.
  *
- * <p>Crash argument: a file is written under a temporary name, fsynced, read back and renamed. One thread.
+ * <p>Crash safety: each file is written under a temporary name, fsynced, read back, and then renamed. Not thread-safe.
  */
 final class LogArchive {
     static final String DIRECTORY = "log";
@@ -38,13 +38,13 @@ final class LogArchive {
     private final StorageIo io;
     private final Path dir;
     private final ReadPace pace;
-    /** Newest first. */
+    /** The usable log files, newest first. */
     private final Deque<LogFile> files = new ArrayDeque<>();
     private final List<Path> damaged = new ArrayList<>();
     private long sequence;
     private long writtenBytes;
 
-    /** Reads the headers and changes nothing. */
+    /** Reads the header of each log file, without modifying the directory. */
     LogArchive(final StorageIo io, final Path backup, final ReadPace pace) {
         this.io = io;
         this.dir = backup.resolve(DIRECTORY);
@@ -69,7 +69,7 @@ final class LogArchive {
         }
     }
 
-    /** Reads every file with entries after an index, stops using the damaged ones, and returns all that are known to be damaged. */
+    /** Verifies every file that has entries after {@code afterIndex}, and stops using the damaged ones. Returns all files known to be damaged. */
     List<Path> verify(final long afterIndex) {
         for (final LogFile file : List.copyOf(files)) {
             if (file.last().index() > afterIndex && !isIntact(file)) {
@@ -90,7 +90,7 @@ final class LogArchive {
         damaged.remove(path);
     }
 
-    /** The files that continue an entry, in order, until one reaches an index or none follows. */
+    /** Returns the sequence of files that continues the log after {@code from}, until it reaches {@code toIndex} or a gap. */
     List<LogFile> following(final LogPoint from, final long toIndex) {
         final List<LogFile> found = new ArrayList<>();
         for (LogPoint at = from; at.index() < toIndex; ) {
@@ -113,7 +113,7 @@ final class LogArchive {
         return own != null && own.chain() == point.chain();
     }
 
-    /** The last entry, up to an index, that follows another without a gap. */
+    /** Returns the last entry up to {@code toIndex} that can be reached from {@code from} without a gap. */
     LogPoint reach(final LogPoint from, final long toIndex) {
         final List<LogFile> found = following(from, toIndex);
         if (found.isEmpty()) {
@@ -123,7 +123,7 @@ final class LogArchive {
         return last.last().index() <= toIndex ? last.last() : scan(last, toIndex, entry -> true);
     }
 
-    /** The last entry, up to an index, that follows another without a gap and was logged at or before a time. */
+    /** Returns the last entry up to {@code toIndex} and at or before {@code timestampMs} that can be reached from {@code from} without a gap. */
     LogPoint reachTime(final LogPoint from, final long toIndex, final long timestampMs) {
         for (final LogFile file : following(from, toIndex)) {
             if (file.last().timestampMs() > timestampMs) {
@@ -133,7 +133,7 @@ final class LogArchive {
         return reach(from, toIndex);
     }
 
-    /** As {@link LogFile#scan}, but damage is an error. */
+    /** Scans a file like {@link LogFile#scan}, but throws if the file is damaged. */
     LogPoint scan(final LogFile file, final long toIndex, final Predicate<EntryCursor> visitor) {
         final LogPoint end = file.scan(io, toIndex, pace, visitor);
         if (end == null) {
@@ -144,9 +144,9 @@ final class LogArchive {
     }
 
     /**
-     * Copies the entries after one, up to an index or as far as the source has them.
+     * Copies the entries after {@code from} into a new file, up to {@code toIndex} or as far as the source has them.
      *
-     * @return false if the source does not continue that entry.
+     * @return false if the source has no entry that continues {@code from}.
      */
     boolean copy(final LogSource source, final LogPoint from, final long toIndex, final SnapshotCopy.Progress progress) {
         final EntryCursor cursor = new EntryCursor(from);
@@ -180,7 +180,7 @@ final class LogArchive {
         return true;
     }
 
-    /** The total is an estimate from the entries so far. */
+    /** Reports progress, extrapolating the total size from the entries copied so far. */
     static void report(final SnapshotCopy.Progress progress, final long bytes, final long entries, final long allEntries) {
         progress.onCopied(DIRECTORY, bytes, Math.round((double)bytes * allEntries / entries));
     }
@@ -196,14 +196,14 @@ final class LogArchive {
         files.addFirst(new LogFile(path, written.previous(), written.last()));
     }
 
-    /** Makes the names durable, including those that a killed run gave. */
+    /** Fsyncs the log directory, which also makes the renames of an earlier, killed run durable. */
     void sync() {
         if (io.exists(dir)) {
             io.forceDirectory(dir);
         }
     }
 
-    /** Deletes the files whose entries all lie after one index and at or before another. */
+    /** Deletes the files whose entries all lie after {@code afterIndex} and at or before {@code toIndex}. */
     void delete(final long afterIndex, final long toIndex, final Consumer<Path> deletion) {
         for (final String name : io.list(dir)) {
             final Matcher parts = NAME.matcher(name);

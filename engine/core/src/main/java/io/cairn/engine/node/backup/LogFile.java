@@ -14,14 +14,14 @@ import java.util.Arrays;
 import java.util.function.Predicate;
 
 /**
- * An immutable file of consecutive log entries in a backup: a header, then batches of {@code i32 length, i32 ~length, entries}.
+ * An immutable file of consecutive log entries in a backup: a header, followed by batches of {@code i32 length, i32 ~length, entries}. The header is:
  *
  * <pre>
  *   0 magic CAIRNBLG | 8 version i32 | 12 crc i32 of bytes 16 to 79 | 16 previous | 48 last
  *   previous, last: index i64 | term i64 | log time i64 | chain i32 | 0 i32
  * </pre>
  *
- * @param previous the entry before its first.
+ * @param previous the entry that precedes the file's first entry.
  */
 record LogFile(Path path, LogPoint previous, LogPoint last) {
     static final int HEADER_LENGTH = 80;
@@ -33,7 +33,10 @@ record LogFile(Path path, LogPoint previous, LogPoint last) {
     private static final int PREVIOUS_OFFSET = 16;
     private static final int LAST_OFFSET = 48;
 
-    /** @return null if the header is damaged. A newer format is refused earlier, by the version of {@link BackupInfo}. */
+    /**
+     * Reads a file's header, or returns null if it is damaged. Files of a newer format never get here, because the version of {@link BackupInfo} is
+     * checked first.
+     */
     static LogFile open(final StorageIo io, final Path path) {
         final UnsafeBuffer header = new UnsafeBuffer(new byte[HEADER_LENGTH]);
         try (StorageFile file = io.open(path, OpenMode.READ)) {
@@ -67,10 +70,10 @@ record LogFile(Path path, LogPoint previous, LogPoint last) {
     }
 
     /**
-     * Reads and verifies entries from the first.
+     * Reads and verifies the file's entries in order, up to {@code toIndex}.
      *
-     * @param visitor returns false to stop before the entry that it is shown.
-     * @return the last entry that the visitor accepted; null if damage came first.
+     * @param visitor returns false to stop the scan before the entry that it was passed.
+     * @return the last entry that the visitor accepted, or null if the scan hit damage.
      */
     LogPoint scan(final StorageIo io, final long toIndex, final ReadPace pace, final Predicate<EntryCursor> visitor) {
         final EntryCursor cursor = new EntryCursor(previous);
@@ -102,7 +105,7 @@ record LogFile(Path path, LogPoint previous, LogPoint last) {
         return accepted;
     }
 
-    /** Writes a batch and returns the position after it. */
+    /** Writes a batch with its length prefix, and returns the file position after it. */
     static long write(final StorageFile file, final long position, final DirectBuffer batch, final int length) {
         final UnsafeBuffer prefix = new UnsafeBuffer(new byte[2 * Integer.BYTES]);
         prefix.putInt(0, length);

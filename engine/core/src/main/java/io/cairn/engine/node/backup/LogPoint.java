@@ -3,16 +3,16 @@ package io.cairn.engine.node.backup;
 import io.cairn.snapshot.SnapshotManifest;
 
 /**
- * The position after a log entry.
+ * Identifies a log entry, and thereby the log position after it.
  *
- * @param chain checksum of the log up to the entry, which tells apart entries that share an index.
+ * @param chain the chain checksum of the log up to the entry, which distinguishes different entries with the same index.
  */
 record LogPoint(long index, long term, long timestampMs, int chain) {
     static LogPoint of(final SnapshotManifest manifest) {
         return new LogPoint(manifest.index(), manifest.term(), manifest.timestampMs(), manifest.walChain());
     }
 
-    /** Compares the ends of two logs as Raft does: by term, then by index. */
+    /** Returns true if a log that ends here is less up to date than one with the given last entry, by Raft's rule: term first, then index. */
     boolean isBefore(final long otherIndex, final long otherTerm) {
         return term == otherTerm ? index < otherIndex : term < otherTerm;
     }

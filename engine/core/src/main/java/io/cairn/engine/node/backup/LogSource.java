@@ -3,16 +3,16 @@ package io.cairn.engine.node.backup;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Reads log entries in batches, from a local disk or from a member. One thread. */
+/** Reads log entries in batches for a backup, from a local disk or a remote member. Not thread-safe. */
 @FunctionalInterface
 public interface LogSource {
-    /** A source without entries. */
+    /** A log source that always returns an empty batch. */
     LogSource NONE = (fromIndex, toIndex) -> new UnsafeBuffer(0, 0);
 
     /**
-     * @param fromIndex first entry of the batch.
-     * @param toIndex   last entry that the batch may hold.
-     * @return consecutive entries, valid until the next call; empty if the first one is compacted, damaged or not written yet.
+     * Reads a batch of consecutive entries that starts at {@code fromIndex} and ends at or before {@code toIndex}.
+     *
+     * @return a buffer that is valid until the next call; empty if the first entry is compacted, damaged or not written yet.
      */
     DirectBuffer read(long fromIndex, long toIndex);
 }

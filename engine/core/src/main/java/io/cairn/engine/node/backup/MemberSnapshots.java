@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The snapshot directory of a member in another process, as a read-only file system, and its log: the client of a {@link BackupSession}.
- * One thread.
+ * The client side of a {@link BackupSession}. It presents a remote member's snapshot directory as a read-only file system, and reads the member's
+ * log. Not thread-safe.
  */
 public final class MemberSnapshots implements StorageIo, AutoCloseable {
-    /** The directory, in this file system. */
+    /** The path of the member's snapshot directory within this file system. */
     public static final Path ROOT = Path.of("snapshots");
 
     private static final int PAUSES_PER_POLL = 20;
@@ -32,17 +32,15 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     private final ExpandableArrayBuffer batch = new ExpandableArrayBuffer();
     private final Version member;
 
-    /**
-     * @param member whose snapshots these are; closed with this.
-     */
+    /** @param member the session with the remote member; closed together with this object. */
     public MemberSnapshots(final Version member) {
         this.member = member;
     }
 
     /**
-     * Has the member take a snapshot of its newest state, and waits for it.
+     * Asks the member to take a snapshot of its current state, waits for it, and returns its name.
      *
-     * @param pause called while waiting.
+     * @param pause called repeatedly while waiting.
      */
     public String take(final Runnable pause) {
         Version.Answer answer = ask(SnapshotFiles.TAKE, 0, 0, ROOT);
@@ -55,18 +53,18 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         return SnapshotFiles.text(answer.body());
     }
 
-    /** @return the index that the member confirmed. */
+    /** Returns the log index that the member confirmed when the session opened, which the backup must include. */
     public long index() {
         return member.index();
     }
 
-    /** @return the member's log time; empty if it runs a release that serves only snapshots. */
+    /** Returns the member's log time, or an empty value if it runs an older release that serves only snapshots. */
     public OptionalLong logTimeMs() {
         final Version.Answer answer = member.query(SnapshotFiles.encode(BackupSession.CLOCK, 0, 0, ""));
         return answer.status() == SnapshotFiles.OK ? OptionalLong.of(answer.body().getLong(0, ByteOrder.LITTLE_ENDIAN)) : OptionalLong.empty();
     }
 
-    /** @return a batch of entries, as {@link LogSource#read} describes it. */
+    /** Reads a batch of entries from the member's log, with the contract of {@link LogSource#read}. */
     public DirectBuffer readLog(final long fromIndex, final long toIndex) {
         final int count = (int)Math.min(Integer.MAX_VALUE, toIndex - fromIndex + 1);
         final long size = ask(BackupSession.LOAD_LOG, fromIndex, count, ROOT).body().getLong(0, ByteOrder.LITTLE_ENDIAN);
@@ -80,7 +78,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     }
 
     private Version.Answer ask(final byte operation, final long position, final int length, final Path path) {
-        // The member may run on another operating system.
+        // Always send forward slashes, because the member may run on another operating system.
         final String name = ROOT.relativize(path).toString().replace(File.separatorChar, '/');
         final Version.Answer answer = member.query(SnapshotFiles.encode(operation, position, length, name));
         if (answer.status() == SnapshotFiles.FAILED) {
@@ -167,7 +165,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         member.close();
     }
 
-    /** A file that the member holds open until this is over. */
+    /** A remote snapshot file, which the member keeps open until the session ends. */
     private final class MemberFile implements StorageFile {
         private final Path path;
         private final long size;
@@ -221,7 +219,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
         @Override
         public void close() {
-            // The member closes it with all others.
+            // The member closes all files together when the session ends.
         }
     }
 }

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A running node as the source of backups. Thread safe; the methods that wait must not run on an agent's thread. They call {@code pause} between
- * looks, which parks in production and steps the cluster in a simulation.
+ * A running node as the source of backups. Thread-safe, but the methods that wait must not run on an agent's thread. They call {@code pause} between
+ * polls, which parks the thread in production and steps the cluster in a simulation.
  */
 public final class NodeSource {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -26,13 +26,13 @@ public final class NodeSource {
     private final NodeSettings settings;
     private final Pipeline pipeline;
 
-    /** Holds nothing open. */
+    /** Creates a source that holds no resources, and so needs no closing. */
     public NodeSource(final NodeSettings settings, final Pipeline pipeline) {
         this.settings = settings;
         this.pipeline = pipeline;
     }
 
-    /** The pause of a real thread. */
+    /** Parks the calling thread for a millisecond, or throws if it is interrupted. This is the {@code pause} used in production. */
     public static void park() {
         if (Thread.currentThread().isInterrupted()) {
             throw new EngineException("the thread was interrupted while it waited for the source of a backup");
@@ -41,11 +41,11 @@ public final class NodeSource {
     }
 
     /**
-     * Waits until this node has applied every write that was acknowledged before the call. A member uses ReadIndex, which a quorum must confirm, so
-     * a partitioned follower, a deposed leader and a removed member all time out.
+     * Waits until this node has applied every write that was acknowledged before the call. A member uses ReadIndex, which a quorum must confirm, so a
+     * partitioned follower, a deposed leader and a removed member all time out.
      *
-     * @return an index that covers those writes; with {@code isStaleAllowed}, just what a member has applied.
-     * @throws EngineException after the timeout, or if the engine stops.
+     * @return an index that covers those writes. With {@code isStaleAllowed}, a member just returns its applied index.
+     * @throws EngineException on timeout, or if the engine stops.
      */
     public long awaitCurrent(final boolean isStaleAllowed, final long timeoutNs, final Runnable pause) {
         final long startNs = settings.nanoClock().nanoTime();
@@ -85,28 +85,29 @@ public final class NodeSource {
         }
     }
 
-    /** @return completes when a snapshot of the applied state is durable, or the engine stops. */
+    /** Requests a snapshot of the applied state. The future completes when the snapshot is durable or the engine stops. */
     public CompletableFuture<SnapshotManifest> takeSnapshot() {
         return pipeline.takeSnapshot();
     }
 
-    /** @return a reader that the caller closes. */
+    /** Opens a reader of this node's log, which the caller must close. */
     public SegmentLogSource openLog() {
         return new SegmentLogSource(settings.storageIo(), NodeStorage.walDirectory(settings));
     }
 
     /**
-     * The current log time. A member that has only received old entries does not know how its wall clock relates to it. While anything can expire,
-     * the leader logs ticks, so the last entry of a current member is at most one tick old; otherwise that entry may be of any age.
+     * Returns the current log time. A member that has received only old entries does not know the offset between log time and its wall clock, and
+     * uses its last applied entry instead if that is recent. While anything can expire, the leader appends tick entries, so an up-to-date member's
+     * last entry is at most one tick old. Otherwise it may be of any age.
      *
-     * @param isCurrent whether this node has just been confirmed to be current.
+     * @param isCurrent true if this node has just been confirmed to be up to date.
      * @return milliseconds since the epoch, or {@link ClockFile#UNKNOWN}.
      */
     public long logTimeMs(final boolean isCurrent) {
         final long offsetMs = pipeline.counts().monotonicOffsetMs.get();
         if (offsetMs != ClockFile.UNKNOWN) {
             final long clockMs = TimeUnit.NANOSECONDS.toMillis(settings.nanoClock().nanoTime() + pipeline.counts().sleptNs.get()) + offsetMs;
-            // A snapshot of another member is in use before the log clock hears of it.
+            // A snapshot from another member may already be installed before the log clock has advanced to its timestamp.
             return Math.max(clockMs, pipeline.restoredTimestampMs());
         }
         return isCurrent && pipeline.positions().nextTimerMs.get() != PipelinePositions.NO_TIMER ? lastAppliedMs() : ClockFile.UNKNOWN;
@@ -125,7 +126,6 @@ public final class NodeSource {
             .mapToLong(SnapshotManifest::timestampMs).max().orElse(ClockFile.UNKNOWN);
     }
 
-    /** @return the node's directories, file system and clocks. */
     public NodeSettings settings() {
         return settings;
     }

@@ -22,12 +22,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Creates a data directory from a backup: a snapshot, and a log with the entries after it, which the node applies when it starts. So a restore needs
- * no state machine. One thread.
+ * Creates a data directory from a backup: a snapshot, and a log with the entries after it. The node applies those entries when it starts, so a
+ * restore needs no state machine. Not thread-safe.
  *
- * <p>Crash argument: a {@link RestoreMarker} is durable in the data directory before anything else is written, and is removed after everything is
- * durable. In between no node opens the directory, and a repeated restore deletes what was written and starts over. A log or snapshot directory in
- * another place gets its own marker, so that a repeated restore with other settings never deletes files that it did not write.
+ * <p>Crash safety: a {@link RestoreMarker} is made durable in the data directory before anything else is written, and is removed after everything is
+ * durable. In between no node opens the directory, and a repeated restore deletes the partial files and starts over. A log or snapshot directory in
+ * another location gets its own marker, so that a repeated restore with different settings never deletes files that it did not write.
  */
 public final class RestoreWriter {
     private static final int APPEND_ATTEMPTS_MAX = 1_000_000;
@@ -44,7 +44,7 @@ public final class RestoreWriter {
     private long appendedBytes;
     private long syncedBytes;
 
-    /** Nothing happens yet. */
+    /** Prepares a restore. No file is touched until {@link #run}. */
     public RestoreWriter(final BackupOptions options, final BackupCatalog catalog, final NodeSettings settings) {
         this.options = options;
         this.catalog = catalog;
@@ -55,7 +55,7 @@ public final class RestoreWriter {
         wal = NodeStorage.walDirectory(settings);
     }
 
-    /** @param historyId of the history that begins with the restored state. */
+    /** @param historyId the id of the new history that begins with the restored state. */
     public void run(final BackupCatalog.Plan plan, final long historyId) {
         io.createDirectories(dir);
         io.overwriteInPlace(dir);
@@ -73,7 +73,7 @@ public final class RestoreWriter {
             new SnapshotCopy(options.io(), options.directory(), io, snapshots)
                 .throttle(options.throttle()).progress(options.progress()).run(plan.snapshot().name());
             writeLog(plan);
-            // Without this file a member would resume log time where the backup ends, and keys that have expired since would be back.
+            // Without the clock file, a member would resume log time at the end of the backup, and keys that have expired since would reappear.
             new ClockFile(io, dir).write(catalog.info().clockOffsetMs());
             History.begin(io, dir, historyId);
             RestoreMarker.remove(io, dir);
@@ -89,7 +89,7 @@ public final class RestoreWriter {
         final boolean isRepeated = RestoreMarker.exists(io, dir);
         for (final Path place : List.of(dir, snapshots, wal)) {
             final boolean isOwn = isRepeated && (isDefaultPlace(place) || RestoreMarker.exists(io, place));
-            // The other two places may be mount points in the data directory.
+            // The snapshot and log directories may already exist inside the data directory as mount points.
             if (!isOwn && contents(place).stream().anyMatch(path -> !path.equals(snapshots) && !path.equals(wal))) {
                 throw new EngineException(place + ": there is something in this directory; restore into a new one");
             }

@@ -14,12 +14,13 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 
 /**
- * Reads entries from the segment files of a node that may be running. It pins and maps nothing, so a slow backup cannot keep the node from
- * compacting its log or from closing. A segment that is recycled during a read fails its checksums, and its entries count as compacted. One thread.
+ * Reads entries from the segment files of a node that may be running. It neither pins nor maps segments, so a slow backup cannot keep the node from
+ * compacting its log or closing. A segment that is recycled during a read fails its checksums, and its entries are treated as compacted. Not
+ * thread-safe.
  */
 public final class SegmentLogSource implements LogSource, AutoCloseable {
     private static final int BATCH_BYTES = 256 << 10;
-    /** A running node renames its newest segment once, which a reader that listed it earlier sees as a missing file. */
+    /** Reads are retried because a running node renames its newest segment once, which makes the file vanish for a reader that listed it earlier. */
     private static final int ATTEMPTS = 3;
 
     private final StorageIo io;
@@ -40,7 +41,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
             try {
                 fill(fromIndex, toIndex);
             } catch (final WalException unreadable) {
-                // The caller reports the entries that it did not get.
+                // Return what was read so far. The caller reports the missing entries.
                 close();
             } catch (final StorageException ex) {
                 close();
@@ -64,7 +65,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
     }
 
     /**
-     * Finds the end of the log. Every entry that was appended before this call is at or before it.
+     * Scans to the end of the log. The result includes every entry that was appended before this call.
      *
      * @throws UnreadableTailException if the entries after the snapshot cannot be read.
      */
@@ -88,7 +89,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
                     unpacedBytes = 0;
                 }
             }
-            // A segment that was recycled during the scan looks like the end of the log.
+            // Check for compaction, because a segment that was recycled during the scan looks like the end of the log.
             try (LogReader now = new LogReader(io, dir)) {
                 if (now.firstIndex() > end.index() + 1) {
                     throw new UnreadableTailException(dir + ": the log was compacted while it was read");
@@ -100,7 +101,10 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
         return new Tail(end, lastWriteIndex);
     }
 
-    /** A reader that catches up with the appender sees a hole with entries after it. Unlike damage, the hole is gone at the second look. */
+    /**
+     * Advances the scan. A reader that catches up with the appender can see a hole with entries after it. Unlike damage, that hole is gone on a
+     * second read, and it is treated as the end of the log.
+     */
     private boolean next(final LogReader scan) {
         try {
             return scan.next();
@@ -112,14 +116,14 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
         }
     }
 
-    /** Closes the open segment; the next read opens the log again. */
+    /** Closes the open segment. The source stays usable: the next read reopens the log. */
     @Override
     public void close() {
         CloseHelper.close(reader);
         reader = null;
     }
 
-    /** The last entry of a log, and the last one that is more than a tick or session bookkeeping. */
+    /** The last entry of a log, and the index of its last command or configuration entry, ignoring ticks and session entries. */
     record Tail(LogPoint end, long lastWriteIndex) {
     }
 }

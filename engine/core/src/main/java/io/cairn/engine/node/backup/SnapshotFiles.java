@@ -20,37 +20,40 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * The snapshots of this member for a reader in another process: names, and bytes of files, which stay readable once they were opened, whatever
- * retention removes; a manifest only until the next one is opened. Nothing outside their directory can be named, and nothing is changed but that a
- * new snapshot is taken on request.
+ * Serves this member's snapshot directory to a reader in another process. An opened file stays readable even if retention deletes it; a manifest
+ * stays open only until the next manifest is opened. Paths outside the directory are rejected, and the only modification that a reader can request is
+ * a new snapshot.
  *
- * <p>A query is {@code u8 operation, i64 position, i32 length, path}, little-endian, with the names of a path between slashes.
+ * <p>A query is {@code u8 operation, i64 position, i32 length, path} in little-endian order, with slashes between the path's components.
  */
 public final class SnapshotFiles implements Version {
-    /** Names in a directory, an end of line behind each. */
+    /** Query that lists the names in a directory, separated by newlines. */
     static final byte LIST = 1;
-    /** Whether something is there. */
+    /** Query that checks whether a path exists. */
     static final byte EXISTS = 2;
-    /** Opens a file: {@code i64 size}. */
+    /** Query that opens a file and returns its size as an i64. */
     static final byte OPEN = 3;
-    /** Bytes of an open file. */
+    /** Query that reads bytes from an opened file. */
     static final byte READ = 4;
-    /** Takes a snapshot, or says how far it is. */
+    /** Query that starts a snapshot, or polls the one in progress. */
     static final byte TAKE = 5;
 
-    /** Done. */
+    /** Response status: the query succeeded. */
     static final int OK = 0;
-    /** It is under way: ask again. */
+    /** Response status: the snapshot is still being taken, so the client should repeat the query. */
     static final int PENDING = 1;
-    /** There is no such file. */
+    /** Response status: the file does not exist. */
     static final int NOT_FOUND = -1;
-    /** The body says why. */
+    /** Response status: the query failed, and the body contains the error message. */
     static final int FAILED = -2;
 
     static final int HEADER_LENGTH = 1 + Long.BYTES + Integer.BYTES;
     static final int LENGTH_MAX = 512 << 10;
 
-    /** The longest chain has 1,000 directories of two files each, besides the manifests and the files of a machine. */
+    /**
+     * The maximum number of open files. The longest snapshot chain has 1,000 directories with two files each, plus manifests and the state machine's
+     * own files.
+     */
     private static final int FILES_MAX = 3_072;
     private static final Pattern PATH = Pattern.compile("|[A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*");
 
@@ -68,7 +71,7 @@ public final class SnapshotFiles implements Version {
         this.snapshots = snapshots;
     }
 
-    /** @return 0: they are of many states. */
+    /** Returns 0, because the snapshots in the directory do not share one log index. */
     @Override
     public long index() {
         return 0;
@@ -108,7 +111,7 @@ public final class SnapshotFiles implements Version {
 
     private Answer openFile(final String path) {
         if (path.endsWith('/' + SnapshotManifest.FILE_NAME)) {
-            // A reader goes through the manifests of all directories, one after the other, however few of them it needs.
+            // Keep only one manifest open, because a reader scans the manifests of all snapshots however few it copies.
             CloseHelper.close(open.remove(openManifest));
             openManifest = path;
         }
@@ -146,7 +149,6 @@ public final class SnapshotFiles implements Version {
         open.clear();
     }
 
-    /** @return the bytes of a query. */
     static byte[] encode(final byte operation, final long position, final int length, final String path) {
         final byte[] name = path.getBytes(StandardCharsets.UTF_8);
         final UnsafeBuffer request = new UnsafeBuffer(new byte[HEADER_LENGTH + name.length]);
@@ -157,7 +159,7 @@ public final class SnapshotFiles implements Version {
         return request.byteArray();
     }
 
-    /** @return the text of an answer. */
+    /** Decodes the body of a response as UTF-8 text. */
     static String text(final DirectBuffer body) {
         return body.getStringWithoutLengthUtf8(0, body.capacity());
     }

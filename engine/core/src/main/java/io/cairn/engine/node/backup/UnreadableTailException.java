@@ -1,6 +1,6 @@
 package io.cairn.engine.node.backup;
 
-/** The log after a data directory's snapshot cannot be read. If the node is running, an attempt from its next snapshot may succeed. */
+/** Thrown if the log after a data directory's newest snapshot cannot be read. If the node is running, a retry from its next snapshot may succeed. */
 final class UnreadableTailException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
