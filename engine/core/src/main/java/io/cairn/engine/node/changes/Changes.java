@@ -2,72 +2,67 @@ package io.cairn.engine.node.changes;
 
 import org.agrona.DirectBuffer;
 
-/**
- * Committed commands in order, wherever they are read from. One thread at a time.
- */
+/** A stream of committed commands in log order, read from the local log or from a remote member. Not thread-safe. */
 public interface Changes extends AutoCloseable {
-    /** The entry wanted next is no longer in the log, or its outcome is unknown. */
+    /** Poll result: the next entry has been compacted from the log, or its outcome is no longer known. */
     int COMPACTED = -1;
-    /** There will be no more. */
+    /** Poll result: the stream is closed and will deliver no more entries. */
     int CLOSED = -2;
 
-    /** Takes commands. */
+    /** The callback that receives the commands of a poll. */
     @FunctionalInterface
     interface Taker {
-        /**
-         * One committed command.
-         *
-         * @param command holds the command; valid during the call only.
-         */
+        /** Receives one committed command. The buffer is valid only during the call. */
         void take(long index, long term, long timestampMs, DirectBuffer command, int offset, int length);
 
-        /** @return whether {@link #pollEffects} is to call {@link #takeDetails}. */
+        /** Returns true if {@link #pollEffects} should call {@link #takeDetails}. */
         default boolean wantsDetails() {
             return false;
         }
 
         /**
-         * The {@link io.cairn.fsm.ChangeDetails} of an entry that has some. Its command follows, if it has one that took effect.
-         *
-         * @param details holds them; valid until the entry has been passed.
+         * Receives the {@link io.cairn.fsm.ChangeDetails} of an entry that has any. If the entry has a command that took effect, {@link #take} is
+         * called next. The buffer is valid until the stream moves past the entry.
          */
         default void takeDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
         }
     }
 
     /**
-     * Hand over what there is. An exception of the taker ends the call; the entry it was thrown at comes again.
+     * Passes the commands in up to {@code limit} committed entries to {@code taker}, which may close this stream. If the taker throws, the poll ends
+     * and the same entry is delivered again by the next one.
      *
-     * @param taker gets the commands; it may close this.
-     * @return entries passed, 0 at the end of what is committed, {@link #COMPACTED} or {@link #CLOSED}.
+     * @return the number of entries consumed (0 if no more are committed), {@link #COMPACTED} or {@link #CLOSED}.
      */
     int poll(Taker taker, int limit);
 
     /**
-     * As {@link #poll}, without the commands that changed nothing, and with range deletes narrowed to what they removed. A member sends only these.
-     *
-     * @param taker gets the commands; it may close this.
+     * Like {@link #poll}, but skips commands that changed nothing, and narrows range deletes to the keys that they removed. A remote member always
+     * sends commands in this form.
      */
     default int pollEffects(final Taker taker, final int limit) {
         return poll(taker, limit);
     }
 
-    /** Parks after an empty poll until there may be more, or the thread is unparked. May return early, and may run beside {@link #close}. */
+    /**
+     * Parks after an empty poll until more entries may be available, the timeout passes, or the thread is unparked. May return early, and may run
+     * concurrently with {@link #close}.
+     */
     void await(long timeoutNs);
 
-    /** @return the history that the indices belong to; 0 while it is not known. */
+    /** Returns the id of the history that this stream's indexes belong to, or 0 while it is unknown. */
     long historyId();
 
-    /** @param historyId the only history to read from. Before the first poll. */
+    /** Restricts the stream to one history, so that polling fails if the store has a different one. Must be called before the first poll. */
     void requireHistory(long historyId);
 
-    /** @return index of the entry that comes next. */
+    /** Returns the index of the next entry that a poll will read. */
     long nextIndex();
 
-    /** @return in the taker: session of the command, or 0 when it was sent outside any. */
+    /** Returns the session id of the command being delivered, or 0 if it was sent without a session. Call from within the taker. */
     long sessionId();
 
-    /** @return in the taker: serial of the command in its session, or 0. */
+    /** Returns the sequence number of the command being delivered within its session, or 0 if it has no session. Call from within the taker. */
     long serial();
 
     @Override

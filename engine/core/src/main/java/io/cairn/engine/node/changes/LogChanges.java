@@ -13,9 +13,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * Changes read without copies from the mapped segments of this node's log while it goes on. One thread at a time; pins the segment it stands in.
- */
+/** Reads changes from the mapped segments of this node's live log, without copying. It pins the segment that it is reading. Not thread-safe. */
 public final class LogChanges implements Changes {
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
@@ -27,13 +25,13 @@ public final class LogChanges implements Changes {
     private long historyId;
     private long appliedAtLastWait;
     private long nextIndex;
-    /** Of the command that was handed over last: kept here, since the memory it lay in may be gone when somebody asks. */
+    /** The session id of the last delivered command. It is copied because the command's segment may be unmapped by the time a caller asks. */
     private long sessionId;
     private long serial;
     private boolean isPositioned;
     private boolean isClosed;
 
-    /** @param cursor of the log; closed with this. */
+    /** @param cursor the log cursor to read with; closed together with this stream. */
     public LogChanges(final LogCursor cursor, final PipelinePositions positions, final long fromIndex) {
         this.cursor = cursor;
         this.positions = positions;
@@ -45,15 +43,15 @@ public final class LogChanges implements Changes {
     /**
      * {@inheritDoc}
      *
-     * @throws EngineException           when an entry does not match its checksum.
-     * @throws io.cairn.wal.WalException when the log is damaged there.
+     * @throws EngineException if an entry does not match its checksum.
+     * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
      */
     @Override
     public int poll(final Taker taker, final int limit) {
         return poll(taker, limit, false);
     }
 
-    /** What a command came to is known once it is applied. */
+    /** Delivers only applied entries, because a command's effect is not known until it has been applied. */
     @Override
     public int pollEffects(final Taker taker, final int limit) {
         return poll(taker, limit, true);
@@ -63,7 +61,8 @@ public final class LogChanges implements Changes {
         if (isClosed) {
             return CLOSED;
         }
-        // In this order: whoever sees what is committed behind an installed snapshot sees that the log was discarded up to there.
+        // Read the last index before discardedBelow(). A thread that sees an index beyond an installed snapshot then also sees that the log was
+        // discarded up to it.
         final long last = isForEffects ? positions.outcomes.lastIndex() : positions.committed.get();
         if (!checkHistory()) {
             return 0;
@@ -100,7 +99,10 @@ public final class LogChanges implements Changes {
         return count;
     }
 
-    /** @return false while a required history cannot be checked, on a member that has not joined its cluster. */
+    /**
+     * Throws if the node's history differs from this stream's. Returns false while a required history cannot be checked, because the member has not
+     * joined its cluster yet.
+     */
     private boolean checkHistory() {
         final long current = positions.historyId();
         if (historyId == 0) {
@@ -111,7 +113,7 @@ public final class LogChanges implements Changes {
         return current == historyId;
     }
 
-    /** @return false if the taker closed this between the details and the command. */
+    /** Delivers an entry's details and then its command. Returns false if the taker closed the stream in between. */
     private boolean deliverEffects(final Taker taker, final boolean hasCommand) {
         final Bytes details = outcomes.details();
         if (hasCommand) {
@@ -144,7 +146,7 @@ public final class LogChanges implements Changes {
         command.wrap(cursor.buffer(), cursor.payloadOffset() + header, cursor.payloadLength() - header);
     }
 
-    /** While entries keep coming, a short pause spares the Applier a system call for each batch. */
+    /** While entries keep arriving, sleeps briefly instead of waiting for a signal, which saves the Applier a system call per batch. */
     @Override
     public void await(final long timeoutNs) {
         final long applied = positions.outcomes.lastIndex();
