@@ -5,11 +5,13 @@ import io.cairn.engine.raft.RaftCore;
 import org.slf4j.event.Level;
 
 /**
- * Says who leads, from what the Sequencer publishes of term and leader. However many elections there were between two looks, the terms tell.
+ * Logs leader changes, based on the term and leader that the Sequencer publishes. Elections between two polls are not logged individually, but show
+ * as a jump in the term.
  *
- * <p>The Sequencer writes the two one after the other, so a look may find one of them old and one new. What is said was the same in two looks.
+ * <p>The Sequencer writes the term and the leader separately, so one poll may see an inconsistent pair. A pair is logged only after two consecutive
+ * polls agree.
  *
- * <p>Owner: the monitor's thread.
+ * <p>Owned by the monitor thread.
  */
 final class ElectionWatch {
     private final EventLog log;
@@ -19,7 +21,7 @@ final class ElectionWatch {
     private int seenLeader = RaftCore.NONE;
     private long toldTerm = -1;
     private int toldLeader = RaftCore.NONE;
-    /** The last one that was known, for what comes behind it. */
+    /** The term of the last known leader, which the message about the next leader mentions. */
     private long lastTerm;
     private int lastLeader = RaftCore.NONE;
 

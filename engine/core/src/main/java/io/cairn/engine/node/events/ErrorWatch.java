@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Says which errors the node survived. Whoever meets one leaves it here without waiting or allocating; the monitor's thread finds the words. The same
- * words come once a minute at most: the counter and the log of errors have the rest.
+ * Logs the errors that the node survives. Any thread can queue an error without blocking or allocating, and the monitor thread formats it. The same
+ * message is logged at most once a minute; the error counter and the error log record every occurrence.
  */
 public final class ErrorWatch {
     private static final int ERRORS_MAX = 64;
@@ -24,16 +24,12 @@ public final class ErrorWatch {
         this.log = log;
     }
 
-    /** Any thread. One that finds no room is said by those before it. */
+    /** Queues an error for logging, or drops it if the queue is full. May be called from any thread. */
     public void onError(final Throwable error) {
         errors.offer(error);
     }
 
-    /**
-     * The monitor's thread.
-     *
-     * @param nowNs monotonic time.
-     */
+    /** Logs the queued errors. Called by the monitor thread. */
     public void tick(final long nowNs) {
         if (!errors.isEmpty()) {
             toldNs.values().removeIf(told -> nowNs - told >= AGAIN_NS);
@@ -44,7 +40,7 @@ public final class ErrorWatch {
     private void tell(final Throwable error, final long nowNs) {
         final String text = EventText.of(error);
         if (toldNs.size() < ERRORS_MAX && toldNs.putIfAbsent(text, nowNs) == null) {
-            // What the media driver calls a warning is the daily life of a network.
+            // Aeron's warnings are routine network events, so they are logged at DEBUG.
             final boolean isDaily = error instanceof AeronException aeron && aeron.category() == AeronException.Category.WARN;
             log.tell(EventTopic.WARNING, isDaily ? Level.DEBUG : Level.WARN, text, error);
         }

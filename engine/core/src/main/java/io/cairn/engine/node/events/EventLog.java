@@ -11,13 +11,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Hands the events of one node to SLF4J, in order, on a thread of its own: a logger that blocks or throws holds up that thread and nobody else. What
- * finds no room meanwhile is dropped, and how much that was is said later. Where no provider is on the class path the thread ends at once.
+ * Passes one node's events to SLF4J, in order, on a dedicated thread, so that a logger that blocks or throws affects no other thread. If the queue is
+ * full, events are dropped and their number is logged later. The thread exits immediately if there is no SLF4J provider on the class path.
  *
- * <p>Threads: any may tell, but for those that commands pass: it allocates, and takes a lock.
+ * <p>Any thread may log events, except on the data path, because logging allocates and takes a lock.
  */
 public final class EventLog implements AutoCloseable {
-    /** Of a node that is no member of a cluster: its events name nobody. */
+    /** The member id of a single node, whose events have no member prefix. */
     public static final int NO_MEMBER = -1;
 
     private static final int QUEUE_MAX = 1024;
@@ -28,7 +28,7 @@ public final class EventLog implements AutoCloseable {
     private final String prefix;
     private final BlockingQueue<Event> queue = new ArrayBlockingQueue<>(QUEUE_MAX);
     private final AtomicLong dropped = new AtomicLong();
-    /** Null where nothing is to be said. */
+    /** The logging thread, or null if this log is silent. */
     private final Thread thread;
     private volatile boolean isClosed;
 
@@ -39,8 +39,9 @@ public final class EventLog implements AutoCloseable {
     }
 
     /**
-     * @param memberId of the member, which every event names; {@link #NO_MEMBER} for a single node.
-     * @return the log, whose thread runs.
+     * Creates an event log and starts its thread.
+     *
+     * @param memberId the member id that prefixes every event, or {@link #NO_MEMBER} for a single node.
      */
     public static EventLog open(final int memberId) {
         final EventLog log = new EventLog(memberId == NO_MEMBER ? "" : "member " + memberId + ": ", true);
@@ -50,26 +51,21 @@ public final class EventLog implements AutoCloseable {
         return log;
     }
 
-    /** @return one without a thread, that says nothing. */
+    /** Returns an event log that discards all events and has no thread. */
     public static EventLog silent() {
         return new EventLog("", false);
     }
 
     /**
-     * Something happened. Never blocks.
+     * Queues an event without waiting for the logger.
      *
-     * @param text one short sentence: what, where, the way out.
+     * @param text one short sentence: what happened, where, and the remedy.
      */
     public void tell(final EventTopic topic, final Level level, final String text) {
         tell(topic, level, text, null);
     }
 
-    /**
-     * As above.
-     *
-     * @param text  one short sentence.
-     * @param cause shown where the logger is at DEBUG; may be null.
-     */
+    /** Queues an event with an optional cause, whose stack trace is shown only if the logger is at DEBUG level. */
     public void tell(final EventTopic topic, final Level level, final String text, final Throwable cause) {
         if (!isClosed && !queue.offer(new Event(topic, level, prefix + EventText.oneLine(text), cause))) {
             dropped.incrementAndGet();
@@ -82,7 +78,7 @@ public final class EventLog implements AutoCloseable {
                 passOn();
                 return;
             } catch (final OutOfMemoryError ex) {
-                // Even waiting for the queue allocates.
+                // Pause and retry when the heap is full, because even waiting on the queue allocates.
                 LockSupport.parkNanos(FULL_HEAP_PAUSE_NS);
             }
         }
@@ -107,7 +103,7 @@ public final class EventLog implements AutoCloseable {
         try {
             return LoggerFactory.getILoggerFactory() instanceof NOPLoggerFactory;
         } catch (final RuntimeException | LinkageError ex) {
-            // A provider that is broken.
+            // Treat a broken SLF4J provider as if there were none.
             return true;
         }
     }
@@ -115,10 +111,10 @@ public final class EventLog implements AutoCloseable {
     private Event next() {
         while (true) {
             try {
-                // Once it is closed, an end that found no room does not come.
+                // Do not block after close, because the END marker is dropped if the queue was full.
                 return isClosed ? queue.poll() : queue.take();
             } catch (final InterruptedException ex) {
-                // Of a logger: this thread is told to end by other means.
+                // Ignore the interrupt, which can only come from a logger. This thread is stopped by close().
             }
         }
     }
@@ -134,11 +130,11 @@ public final class EventLog implements AutoCloseable {
                 default -> logger.debug(event.text(), cause);
             }
         } catch (final Throwable ex) {
-            // Whatever is wrong with a logger, the next event may come through, and the node goes on.
+            // Ignore any failure of the logger. It must not stop the node, and the next event may get through.
         }
     }
 
-    /** Says what was told before, as far as the logger takes it within a second; the rest follows when it does. */
+    /** Waits up to one second for the queued events to be logged. Any remaining events are logged in the background. */
     @Override
     public void close() {
         if (thread == null) {

@@ -5,9 +5,7 @@ import io.aeron.exceptions.AeronException;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Amounts and errors as a person reads them, in one line.
- */
+/** Formats sizes, durations and errors as single-line text for log messages. */
 final class EventText {
     private static final int UNIT_SHIFT = 10;
     private static final String[] UNITS = {"bytes", "KiB", "MiB", "GiB", "TiB"};
@@ -21,7 +19,7 @@ final class EventText {
         return text.strip().replaceAll("\\s*[\\r\\n]+\\s*", " ");
     }
 
-    /** In the unit in which the amount has up to four digits. */
+    /** Formats a size in the smallest binary unit in which it is below 10,240. */
     static String bytes(final long bytes) {
         int unit = 0;
         long amount = bytes;
@@ -32,7 +30,7 @@ final class EventText {
         return amount + " " + UNITS[unit];
     }
 
-    /** With one decimal. */
+    /** Formats a ratio with one decimal place. */
     static String ratio(final double value) {
         return Double.toString(Math.round(10 * value) / 10.0);
     }
@@ -45,7 +43,7 @@ final class EventText {
         return ms < SECONDS_FROM_MS ? ms + " ms" : String.format(Locale.ROOT, "%.1f s", ms / 1000.0);
     }
 
-    /** Errors of this house were written for a person; others are named by what they are. */
+    /** Formats an error. Messages of Cairn and Aeron exceptions stand alone; others are prefixed with the exception's class name. */
     static String of(final Throwable error) {
         final String message = error.getMessage();
         if (message == null) {

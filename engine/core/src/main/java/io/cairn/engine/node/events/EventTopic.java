@@ -1,22 +1,23 @@
 package io.cairn.engine.node.events;
 
 /**
- * What an event is about, each with a logger of its own. The names are in docs/operations.md, and in the configuration of whoever filters them.
+ * The categories of events, each with its own SLF4J logger. The logger names are documented in docs/operations.md and used in users' logging
+ * configurations.
  */
 public enum EventTopic {
-    /** The node stops, in order or by itself. */
+    /** Clean shutdowns and fatal errors. */
     NODE("io.cairn.node"),
-    /** What a start found on the disk, and what is repaired. */
+    /** What recovery found on disk at startup, and repairs of the log. */
     RECOVERY("io.cairn.recovery"),
-    /** Who leads. */
+    /** Changes of the Raft leader. */
     ELECTION("io.cairn.election"),
-    /** Who belongs to the cluster, and who is heard. */
+    /** Membership changes, and members that become unreachable or reachable again. */
     MEMBERS("io.cairn.members"),
     /** Snapshots taken, sent and installed. */
     SNAPSHOT("io.cairn.snapshot"),
-    /** Refused peers, denied operations and reloaded certificates. */
+    /** Rejected peers, denied operations and certificate reloads. */
     SECURITY("io.cairn.security"),
-    /** Errors that the node survives, and what is wrong with its machine. */
+    /** Errors that the node survives, and problems with its host such as a full disk. */
     WARNING("io.cairn.warning");
 
     private final String loggerName;
@@ -25,7 +26,6 @@ public enum EventTopic {
         this.loggerName = loggerName;
     }
 
-    /** @return name of the logger. */
     public String loggerName() {
         return loggerName;
     }

@@ -2,14 +2,14 @@ package io.cairn.engine.node.events;
 
 import org.slf4j.LoggerFactory;
 
-/** Reports what the application forgot to close. Called on a cleaner's thread, which may block, and possibly after the engine is closed. */
+/** Logs resources that the application failed to close. Called on a cleaner thread, which may block, and possibly after the engine is closed. */
 public final class LeakEvents {
     private LeakEvents() {
     }
 
     /**
-     * @param opener name of the thread that opened the iterator.
-     * @param index  last entry of its state.
+     * @param opener the name of the thread that opened the iterator.
+     * @param index the last log index in the state that the iterator was reading.
      */
     public static void onIteratorLeaked(final String opener, final long index) {
         LoggerFactory.getLogger(EventTopic.WARNING.loggerName()).warn(

@@ -8,7 +8,8 @@ import org.slf4j.event.Level;
 import java.nio.file.Path;
 
 /**
- * How a node begins, with what is found on the disk, and how it ends. Threads: the one that launches or closes it, and the monitor's.
+ * Logs a node's startup, including what recovery found on disk, and its shutdown. Called by the thread that launches or closes the node, and by the
+ * monitor thread.
  */
 public final class LifeEvents {
     private final EventLog log;
@@ -17,7 +18,7 @@ public final class LifeEvents {
         this.log = log;
     }
 
-    /** The directory is open; nothing of the log is applied yet. */
+    /** Logs the result of opening the data directory, before any log entry is replayed. */
     public void onOpened(final Path directory, final NodeStorage storage, final long durationNs) {
         final RecoveryReport report = storage.log().recovery();
         if (report.isFormatted()) {
@@ -40,10 +41,8 @@ public final class LifeEvents {
     }
 
     /**
-     * The state has come as far as the log had when it was opened.
-     *
-     * @param first      entry that was applied.
-     * @param last       entry that was applied; below the first where there was none.
+     * Logs that the entries from {@code first} to {@code last}, which the log held at startup, have been replayed. Logs nothing if the range is
+     * empty.
      */
     public void onReplayed(final long first, final long last, final long durationNs) {
         if (last >= first) {
@@ -53,15 +52,15 @@ public final class LifeEvents {
     }
 
     /**
-     * The node runs without a native feature, with an unsupported library, or with too few cores for its settings.
+     * Warns that the node runs without a native feature, with an unsupported library, or with too few cores for its settings.
      *
-     * @param text what is affected, the cause and the remedy.
+     * @param text describes what is affected, the cause and the remedy.
      */
     public void onDegraded(final String text) {
         log.tell(EventTopic.WARNING, Level.WARN, text);
     }
 
-    /** Logs the fallbacks that this process has taken so far. For a remote client, which has no monitor to do it. */
+    /** Logs the native features that this process has had to do without so far. Used by remote clients, which have no monitor thread to do it. */
     public static void logFallbacks() {
         if (!Fallbacks.taken().isEmpty()) {
             try (EventLog log = EventLog.open(EventLog.NO_MEMBER)) {
@@ -70,16 +69,12 @@ public final class LifeEvents {
         }
     }
 
-    /** The node was closed, and everything is given back. */
+    /** Logs a clean shutdown, after all resources have been released. */
     public void onStopped(final long lastIndex) {
         log.tell(EventTopic.NODE, Level.INFO, "shut down cleanly; the log ends with entry " + lastIndex);
     }
 
-    /**
-     * The node met an error that it must not survive.
-     *
-     * @param cause why, and the way out.
-     */
+    /** Logs the fatal error that stopped the node. */
     public void onFailed(final Throwable cause) {
         log.tell(EventTopic.NODE, Level.ERROR, "stopped on a fatal error; fix the cause and restart: " + EventText.of(cause), cause);
     }

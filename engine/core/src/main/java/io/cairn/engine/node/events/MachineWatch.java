@@ -5,9 +5,7 @@ import io.cairn.wal.WriteAheadLog;
 import org.slf4j.event.Level;
 
 /**
- * Says what becomes of the log (full, damaged, repaired) and of the machine (it slept), from what the agents count.
- *
- * <p>Owner: the monitor's thread.
+ * Logs when the log becomes full, damaged or repaired, and when the host was suspended, based on the agents' counters. Owned by the monitor thread.
  */
 final class MachineWatch {
     private final EventLog log;
@@ -19,7 +17,7 @@ final class MachineWatch {
     private long repairedBefore;
     private long sleptNs;
 
-    /** @param isMember true where others can send what is damaged here, and lead where there is no room. */
+    /** @param isMember true in a cluster, where another member can take over as leader if the disk is full. */
     MachineWatch(final EventLog log, final WriteAheadLog wal, final PipelineCounts counts, final boolean isMember) {
         this.log = log;
         this.wal = wal;

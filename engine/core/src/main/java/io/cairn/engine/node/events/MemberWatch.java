@@ -12,12 +12,10 @@ import org.slf4j.event.Level;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Says who belongs to the cluster, from the committed configuration entries of the log, and, on the leader, who is not heard.
- *
- * <p>Owner: the monitor's thread.
+ * Logs membership changes, based on the committed configuration entries. On the leader it also logs unreachable members. Owned by the monitor thread.
  */
 final class MemberWatch {
-    /** A pause of a machine is no event. */
+    /** How long a member must be unresponsive before it is logged as unreachable, so that short pauses go unreported. */
     private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final EventLog log;
@@ -42,7 +40,7 @@ final class MemberWatch {
         lookWhoIsHeard(nowNs);
     }
 
-    /** @return false while the cluster does not know this directory as that of the member. */
+    /** Returns true if the committed configuration lists this member with its current incarnation. */
     boolean isTakenUp() {
         return known != null && known.membership().isMember(selfId) && known.membership().incarnation(selfId) == storage.log().incarnation();
     }
@@ -50,7 +48,7 @@ final class MemberWatch {
     private void lookWhoBelongs() {
         final long found = storage.log().configurationAtOrBelow(pipeline.committedIndex());
         if (found > configurationIndex) {
-            // One that is damaged here is read once it is repaired.
+            // A damaged configuration entry reads as null, and is tried again on each poll until it is repaired.
             adopt(found, read(found));
             return;
         }
@@ -73,7 +71,7 @@ final class MemberWatch {
         }
         configurationIndex = index;
         if (configuration.clusterId() == 0) {
-            // Of the single node that it was.
+            // This configuration dates from when the directory belonged to a single node.
             return;
         }
         if (known == null) {
@@ -109,7 +107,9 @@ final class MemberWatch {
         return configuration == null || configuration.endpoint(id) == null ? "" : " at " + configuration.endpoint(id);
     }
 
-    /** Whoever leads no more forgets who was silent: the next leader says it. */
+    /**
+     * Logs the members that have become unreachable or reachable again. A node that stops leading forgets them, because the next leader reports them.
+     */
     private void lookWhoIsHeard(final long nowNs) {
         final long unheard = pipeline.unheard();
         for (long rest = unheard & ~silent; rest != 0; rest &= rest - 1) {

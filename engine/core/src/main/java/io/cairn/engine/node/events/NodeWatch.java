@@ -8,28 +8,26 @@ import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.RaftCore;
 
 /**
- * Looks now and then at what the agents publish anyway, and says what changed: they neither know of it nor pay for it.
- *
- * <p>Owner: the monitor's thread.
+ * Polls the counters and positions that the agents already publish, and logs changes as events. This adds no work to the agents. Owned by the monitor
+ * thread.
  */
 public final class NodeWatch {
     private final Pipeline pipeline;
     private final MachineWatch machine;
     private final NoticeWatch notice;
-    /** Null where this node is no member of a cluster, as the next one. */
+    /** Null on a single node, as is {@code members}. */
     private final ElectionWatch elections;
     private final MemberWatch members;
     private final LifeEvents recovery;
     private final long replayFrom;
     private final long replayTo;
     private final long startNs;
-    /** A single node has applied everything before it is launched, and says so then. */
+    /** True once a member's log replay has been reported. A single node replays its log during launch and reports it there. */
     private boolean isReplayed;
 
     /**
-     * @param pipeline of the node, not started yet.
-     * @param memberId of the member; {@link EventLog#NO_MEMBER} for a single node.
-     * @param nowNs    monotonic time.
+     * @param pipeline must not have been started yet.
+     * @param memberId the member id, or {@link EventLog#NO_MEMBER} for a single node.
      */
     public NodeWatch(final EventLog log, final Pipeline pipeline, final NodeStorage storage, final int memberId, final long nowNs) {
         final boolean isMember = memberId != EventLog.NO_MEMBER;
@@ -44,11 +42,7 @@ public final class NodeWatch {
         startNs = nowNs;
     }
 
-    /**
-     * Ten times a second or so, while the node runs.
-     *
-     * @param nowNs monotonic time.
-     */
+    /** Checks for changes to log. Called about ten times a second while the node runs. */
     public void tick(final long nowNs) {
         if (members != null && !isReplayed && pipeline.appliedIndex() >= replayTo) {
             isReplayed = true;
@@ -59,7 +53,7 @@ public final class NodeWatch {
             elections.tick();
             members.tick(nowNs);
         }
-        // A leader transfers leadership for these, so the reason is logged even if it passes soon.
+        // These conditions make a leader transfer leadership, so they are logged immediately, even if they pass soon.
         final MemberCondition condition = pipeline.control().condition();
         notice.tick(nowNs, isInDoubt(), condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY && pipeline.isLeader());
     }

@@ -7,10 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Says what keeps a node from its work, and what to do. Only the Sequencer knows, so it is asked, but only while there is a reason to: a node that is
- * well is never disturbed. In invoker mode it answers when it is driven.
+ * Logs the problem that keeps a node from working, and its remedy. Only the Sequencer can produce this notice, so it is asked, but only while there
+ * are signs of trouble; a healthy node is never disturbed. In invoker mode the answer arrives when the application next drives the engine.
  *
- * <p>Owner: the monitor's thread.
+ * <p>Owned by the monitor thread.
  */
 final class NoticeWatch {
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
@@ -21,7 +21,6 @@ final class NoticeWatch {
     private String told = "";
     private long nextNs;
 
-    /** @param nowNs monotonic time. */
     NoticeWatch(final EventLog log, final Pipeline pipeline, final long nowNs) {
         this.log = log;
         this.pipeline = pipeline;
@@ -29,9 +28,8 @@ final class NoticeWatch {
     }
 
     /**
-     * @param nowNs     monotonic time.
-     * @param isInDoubt whether there is a reason to ask.
-     * @param isUrgent  whether to ask without waiting for the condition to pass.
+     * @param isInDoubt true if there are signs of trouble. The Sequencer is asked once they have lasted for {@link #INTERVAL_NS}.
+     * @param isUrgent true to ask the Sequencer immediately.
      */
     void tick(final long nowNs, final boolean isInDoubt, final boolean isUrgent) {
         if (asked != null) {
@@ -40,7 +38,7 @@ final class NoticeWatch {
                 asked = null;
             }
         } else if (!isInDoubt && !isUrgent && told.isEmpty()) {
-            // What is over soon is no event.
+            // Keep postponing the request while the node is healthy, so that brief problems are not logged.
             nextNs = nowNs + INTERVAL_NS;
         } else if (nowNs - nextNs >= 0 || isUrgent && told.isEmpty()) {
             nextNs = nowNs + INTERVAL_NS;
@@ -52,7 +50,7 @@ final class NoticeWatch {
     }
 
     private void tell(final String notice) {
-        // At the end of the node the answer is that it ended.
+        // A closed pipeline only answers that it has stopped, which is not worth a warning.
         if (notice.equals(told) || !pipeline.isOpen()) {
             return;
         }

@@ -2,7 +2,7 @@ package io.cairn.engine.node.events;
 
 import org.slf4j.event.Level;
 
-/** Logs refused peers, denied operations and reloads of certificates. Any thread. */
+/** Logs rejected peers, denied operations and certificate reloads. Thread-safe. */
 public final class SecurityEvents {
     private final EventLog log;
 
@@ -10,17 +10,17 @@ public final class SecurityEvents {
         this.log = log;
     }
 
-    /** @param line who was refused, and why. */
+    /** Logs a warning. {@code line} states which peer or client was rejected, and why. */
     public void onRefused(final String line) {
         log(true, line);
     }
 
-    /** @param isWarning false for a routine event. */
+    /** Logs a security event at WARN level, or at INFO level if it is routine. */
     public void log(final boolean isWarning, final String line) {
         log.tell(EventTopic.SECURITY, isWarning ? Level.WARN : Level.INFO, line);
     }
 
-    /** As {@link #log}, for a remote client, which has no event thread. May block for a second. */
+    /** Logs a security event for a remote client, which has no event thread. May block for up to a second. */
     public static void logForClient(final boolean isWarning, final String line) {
         try (EventLog log = EventLog.open(EventLog.NO_MEMBER)) {
             new SecurityEvents(log).log(isWarning, line);

@@ -6,9 +6,7 @@ import org.slf4j.event.Level;
 
 import java.util.concurrent.TimeUnit;
 
-/**
- * What the Snapshotter has to say, on its own thread.
- */
+/** Logs events about taking, sending and installing snapshots. Called on the Snapshotter's thread. */
 public final class SnapshotEvents {
     private static final long SPACE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -21,11 +19,10 @@ public final class SnapshotEvents {
     }
 
     /**
-     * A snapshot was published.
+     * Logs a published snapshot.
      *
-     * @param durationNs  from the decision to the publication.
-     * @param copiedBytes of live pages that it has copied from older files.
-     * @param nowNs       monotonic time.
+     * @param durationNs the time from the decision to take the snapshot until its publication.
+     * @param copiedBytes the size of the live pages copied from older snapshot files.
      */
     public void onTaken(final long durationNs, final SnapshotManifest manifest, final Reason reason, final long copiedBytes, final long nowNs) {
         final double compression = (double)manifest.liveBytes() / Math.max(1, manifest.liveStoredBytes());
@@ -34,7 +31,10 @@ public final class SnapshotEvents {
             EventText.bytes(copiedBytes) + " copied from older files, compression " + EventText.ratio(compression) + "), because " + reason.text());
     }
 
-    /** A short volume can call for many small snapshots a second. */
+    /**
+     * Returns the log level for a snapshot. Low disk space can trigger many small snapshots per second, so only one of those per second is logged at
+     * INFO.
+     */
     Level level(final Reason reason, final long nowNs) {
         if (reason == Reason.SPACE) {
             if (hasReportedSpace && nowNs - reportedSpaceNs < SPACE_INTERVAL_NS) {
@@ -46,18 +46,14 @@ public final class SnapshotEvents {
         return Level.INFO;
     }
 
-    /**
-     * A compaction begins that nobody has requested.
-     *
-     * @param wasteBytes that it is expected to free.
-     */
+    /** Logs the start of an automatic compaction that is expected to free {@code wasteBytes}. */
     public void onCompactionBegun(final Reason reason, final long wasteBytes) {
-        // On a short volume one may follow each snapshot, whose line gives the same reason.
+        // If disk space is low, a compaction may follow every snapshot, whose message already gives that reason.
         log.tell(EventTopic.SNAPSHOT, reason == Reason.SPACE ? Level.DEBUG : Level.INFO,
             "compacting to free about " + EventText.bytes(wasteBytes) + ", because " + reason.text());
     }
 
-    /** The fallback was given up for lack of space, or is kept again. */
+    /** Logs that the fallback snapshot was dropped for lack of disk space, or is being kept again. */
     public void onFallback(final boolean isDropped, final long freeBytes) {
         if (isDropped) {
             log.tell(EventTopic.WARNING, Level.WARN, "gave up the fallback snapshot, because the volume has only " + EventText.bytes(freeBytes) +
@@ -67,50 +63,29 @@ public final class SnapshotEvents {
         }
     }
 
-    /**
-     * A snapshot could not be taken, sent or installed.
-     *
-     * @param cause why, and the way out.
-     */
+    /** Logs that a snapshot could not be taken, sent or installed. */
     public void onFailed(final Throwable cause) {
         log.tell(EventTopic.SNAPSHOT, Level.WARN, EventText.of(cause) + "; the log is kept, and the snapshot is tried again", cause);
     }
 
-    /**
-     * Another member has installed what it was sent.
-     *
-     * @param index         last entry of it.
-     * @param isIncremental true when that was what the member lacked, false when it was the whole.
-     */
+    /** Logs that a peer has installed the snapshot up to entry {@code index} that this member sent. */
     public void onSent(final int peer, final long index, final long bytes, final boolean isIncremental) {
         log.tell(EventTopic.SNAPSHOT, Level.INFO,
             "sent member " + peer + (isIncremental ? " an incremental snapshot" : " a snapshot") +
                 " up to entry " + index + ": " + EventText.bytes(bytes));
     }
 
-    /**
-     * A transfer ended before its time.
-     *
-     * @param why as the sender knows it.
-     */
+    /** Logs that sending a snapshot to a peer failed or was aborted. */
     public void onNotSent(final int peer, final String why) {
         log.tell(EventTopic.SNAPSHOT, Level.DEBUG, "a snapshot did not reach member " + peer + ", and is sent again if it still needs one: " + why);
     }
 
-    /**
-     * A snapshot of another member is the state here.
-     *
-     * @param index last entry of it.
-     */
+    /** Logs that this member has installed a peer's snapshot up to entry {@code index}. */
     public void onInstalled(final long index) {
         log.tell(EventTopic.SNAPSHOT, Level.INFO, "installed a snapshot of another member, up to entry " + index);
     }
 
-    /**
-     * Something on the disk is not what was written.
-     *
-     * @param finding what, where, and the way out.
-     */
+    /** Logs corruption found on disk. The exception's message gives the location and the remedy. */
     public void onDamage(final Throwable finding) {
         log.tell(EventTopic.WARNING, Level.WARN, EventText.of(finding), finding);
     }

@@ -7,14 +7,13 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reports for how long writes were held back, and the main reason: ten seconds after stalls begin, and then at most once a minute.
- *
- * <p>Owner: the monitor's thread.
+ * Logs how long writes were stalled, and the main reason. The first report comes ten seconds after stalls begin, and later ones at most once a
+ * minute. Owned by the monitor thread.
  */
 public final class StallWatch {
     private static final long WINDOW_MIN_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
-    /** Stalls that take less of the time are only counted. */
+    /** Stalls that take less than this percentage of the time are counted but not logged. */
     private static final int PERCENT_MIN = 1;
     private static final Reason[] REASONS = Reason.values();
 
@@ -29,10 +28,7 @@ public final class StallWatch {
         this.log = log;
     }
 
-    /**
-     * @param stalledNs since the last call.
-     * @param nowNs     monotonic time.
-     */
+    /** Adds the stall time since the last call, and logs a report if one is due. */
     public void tick(final long stalledNs, final Reason reason, final long nowNs) {
         if (totalNs == 0) {
             beginNs = nowNs - stalledNs;

@@ -4,16 +4,15 @@ import org.slf4j.event.Level;
 
 import java.util.concurrent.TimeUnit;
 
-/**
- * Reports that the state is nearly full, that it refuses writes, and that it has room again.
- *
- * <p>Owner: the monitor's thread.
- */
+/** Logs when the state is nearly full, when writes are rejected because it is full, and when it has room again. Owned by the monitor thread. */
 public final class StateWatch {
     private static final double NEARLY_FULL = 0.9;
-    /** Well below {@link #NEARLY_FULL}, so that a size near the threshold is reported once. */
+    /**
+     * The fill ratio at which the warning clears. It is well below {@link #NEARLY_FULL}, so that a size hovering near that threshold is reported only
+     * once.
+     */
     private static final double RECOVERED = 0.8;
-    /** Refusals less than this apart belong to one event. */
+    /** Rejected writes that are less than this far apart are logged as one event. */
     private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(10);
     private static final String REMEDY = "; delete keys, close iterators and read views, or raise state.memory.max and restart" +
         " (each GiB of state also needs 16 MiB of -Xmx)";
@@ -29,10 +28,9 @@ public final class StateWatch {
     }
 
     /**
-     * @param usedBytes  in pages that cannot be reused now.
-     * @param limitBytes at which writes are refused.
-     * @param refusals   total of the requests refused for lack of room.
-     * @param nowNs      monotonic time.
+     * @param usedBytes the size of the pages that cannot currently be reused.
+     * @param limitBytes the size at which writes are rejected.
+     * @param refusals the total number of requests rejected because the state was full.
      */
     public void tick(final long usedBytes, final long limitBytes, final long refusals, final long nowNs) {
         if (refusals != refusalsSeen) {

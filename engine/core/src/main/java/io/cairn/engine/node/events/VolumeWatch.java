@@ -5,9 +5,9 @@ import org.slf4j.event.Level;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reports that the volume is full, and that it has room again. A volume that keeps crossing the limit is reported once in ten seconds.
+ * Logs when the volume becomes full and when it has space again. A volume that keeps crossing the limit is reported at most once in ten seconds.
  *
- * <p>The Snapshotter calls {@link #onVolume}, the monitor's thread {@link #tick}.
+ * <p>The Snapshotter calls {@link #onVolume}, and the monitor thread calls {@link #tick}.
  */
 public final class VolumeWatch {
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
@@ -25,7 +25,7 @@ public final class VolumeWatch {
         this.log = log;
     }
 
-    /** Writes that add data are refused from now on, or are accepted again. */
+    /** Records that the volume has become full, so that writes that add data are rejected, or that it has space again. */
     public void onVolume(final boolean isFullNow, final long freeNowBytes) {
         freeBytes = freeNowBytes;
         isFull = isFullNow;
@@ -35,7 +35,7 @@ public final class VolumeWatch {
         }
     }
 
-    /** @param nowNs monotonic time. */
+    /** Logs any change that {@link #onVolume} has recorded. */
     public void tick(final long nowNs) {
         final long count = fullCount;
         if (!isReportedFull && count != reportedCount && (reportedCount == 0 || nowNs - reportedNs >= INTERVAL_NS)) {

@@ -1,2 +1,2 @@
-/** Log messages about a node. Watchers derive them from what the agents publish, and a separate thread passes them to SLF4J. */
+/** A node's log messages. Watchers derive them from the counters that the agents publish, and a separate thread passes them to SLF4J. */
 package io.cairn.engine.node.events;
