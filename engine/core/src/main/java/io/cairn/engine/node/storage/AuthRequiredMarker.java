@@ -5,15 +5,15 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * A file in a member's data directory which records that the member requires something of its peers: {@code proof} for MACs, {@code tls} for TLS.
- * Older versions ignore these files.
+ * A marker file in a member's data directory, which records that the member requires its peers to authenticate: {@code proof} for MACs, {@code tls}
+ * for TLS. Older releases ignore these files.
  *
  * <pre>
  * cairn-proof 1 required crc=xxxxxxxx
  * </pre>
  *
- * <p>Crash argument: it is written or deleted before the member sends anything. A crash before that leaves a directory that belongs to no cluster
- * yet, or a start that is repeated with the same setting.
+ * <p>Crash safety: the file is written or deleted before the member sends any message. After an earlier crash, either the directory belongs to no
+ * cluster yet, or the start is repeated with the same setting.
  */
 public final class AuthRequiredMarker {
     private static final String REQUIRED = "required";
@@ -24,19 +24,19 @@ public final class AuthRequiredMarker {
         line = new CheckedLine(storageIo, dir, name, "cairn-" + name + " ");
     }
 
-    /** @return whether the mark is there; a damaged one counts, since only a directory that has one is asked for less by mistake. */
+    /** Returns true if the marker file exists. A damaged file counts too, so that corruption never weakens the requirement. */
     public boolean isRequired() {
         return line.exists();
     }
 
-    /** Durable on return. */
+    /** Durably creates the marker file if it does not exist. */
     public void require() {
         if (!line.exists()) {
             line.write(REQUIRED);
         }
     }
 
-    /** Removes the mark. Durable on return. */
+    /** Durably deletes the marker file. */
     public void clear() {
         line.delete();
     }

@@ -13,27 +13,30 @@ import java.nio.file.Path;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The file {@code founding} of a member's data directory: the first configuration of its cluster, as every member of it computed it when the
- * cluster was founded. It counts until the log has a configuration entry. Until the cluster is known it holds the list that the member was started
- * with, without a cluster: then the directory is a member's, and blank. Where a cluster took the directory up, or it was recovered, it holds that
- * cluster and no incarnations: of it only the cluster counts, and that before what entries of earlier clusters in the log say.
+ * The file {@code founding} in a member's data directory. It holds one of these configurations:
+ * <ul>
+ * <li>Before the cluster is known: the initial member list without a cluster id. This marks the directory as that of an empty member.</li>
+ * <li>After a bootstrap: the cluster's first configuration, which all initial members compute alike. It applies until the log has a configuration
+ * entry.</li>
+ * <li>After the member was added to a cluster, or the cluster was recovered: a configuration without incarnations. Only its cluster id is used, and
+ * overrides the ids of earlier clusters in the log.</li>
+ * </ul>
  *
  * <pre>
- *   0 magic CAIRNFND | 8 version i32 | 12 length i32 | 16 configuration | crc i32 of everything before
+ *  0 magic CAIRNFND | 8 version i32 | 12 length i32 | 16 configuration | crc i32 of all preceding bytes
  * </pre>
  *
- * <p>Crash argument: written aside, forced, renamed, directory forced, before the member votes or stands in that configuration for the first time. A
- * crash before the rename leaves a blank member, which finds the same configuration again; whoever lost the file learns it from the log of the
- * others.
+ * <p>Crash safety: a temporary file is written, fsynced and renamed, and the directory is fsynced, before the member first votes or campaigns in this
+ * configuration. A crash before the rename leaves an empty member, which computes the same configuration again. A member that loses the file gets the
+ * configuration from the other members' logs.
  */
 public final class BootstrapFile {
-    /** Name in the data directory. */
     public static final String FILE_NAME = "founding";
 
     private static final String TEMPORARY_NAME = "founding.tmp";
     private static final long MAGIC = 0x444E_464E_5249_4143L;
     private static final int VERSION = 1;
-    /** Beyond is damage. */
+    /** The highest plausible format version. A larger value means that the file is damaged rather than newer. */
     private static final int VERSION_POSSIBLE = 1_000;
     private static final int HEADER_LENGTH = 16;
     private static final int LENGTH_MAX = 1 << 16;
@@ -41,16 +44,15 @@ public final class BootstrapFile {
     private final StorageIo storageIo;
     private final Path dir;
 
-    /**
-     * @param storageIo way to the file system.
-     * @param dir       data directory.
-     */
     public BootstrapFile(final StorageIo storageIo, final Path dir) {
         this.storageIo = storageIo;
         this.dir = dir;
     }
 
-    /** Before anything of the directory is changed: a newer version's file is no damage. */
+    /**
+     * Throws if the file has a newer format version. Must be called before the directory is modified, so that a newer release's file is not treated
+     * as damage.
+     */
     void refuseNewer() {
         final Path path = dir.resolve(FILE_NAME);
         if (storageIo.exists(path)) {
@@ -67,8 +69,9 @@ public final class BootstrapFile {
     }
 
     /**
-     * @return the configuration, encoded; null where the directory has none.
-     * @throws EngineException when the file is damaged.
+     * Returns the encoded configuration, or null if the file does not exist.
+     *
+     * @throws EngineException if the file is damaged.
      */
     public byte[] read() {
         final Path path = dir.resolve(FILE_NAME);
@@ -92,11 +95,7 @@ public final class BootstrapFile {
         return configuration;
     }
 
-    /**
-     * Durable on return.
-     *
-     * @param configuration encoded.
-     */
+    /** Atomically replaces the file with an encoded configuration. It is durable when this method returns. */
     public void write(final byte[] configuration) {
         final Path temporary = dir.resolve(TEMPORARY_NAME);
         if (storageIo.exists(temporary)) {

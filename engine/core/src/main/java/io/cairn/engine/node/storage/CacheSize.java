@@ -8,36 +8,33 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What {@code state.cache.size=0} stands for. */
+/** Computes the automatic size of the page cache, which is used if {@code state.cache.size} is 0. */
 public final class CacheSize {
-    /** Read once: it takes milliseconds, and a process may open many nodes. */
+    /** The process's resource limits, read only once because reading takes milliseconds and a process may open many nodes. */
     static final ProcessLimits LIMITS = ProcessLimits.current();
 
     private static final Path MEMINFO = Path.of("/proc/meminfo");
     private static final long MACHINE_BYTES = machineBytes(Runtime.getRuntime().maxMemory());
-    /** Code, stacks and rings. */
+    /** The estimated memory that the process needs outside the heap and the cache, for code, thread stacks and ring buffers. */
     private static final long OVERHEAD_BYTES = 256L << 20;
 
     private CacheSize() {
     }
 
-    /**
-     * @param limits of the process.
-     * @return half of the memory that the heap leaves, and at least an eighth of all of it.
-     */
+    /** Returns half of the memory that remains after the heap and a fixed overhead, but at least an eighth of the total memory. */
     public static long automatic(final ProcessLimits limits) {
         final long heapBytes = Runtime.getRuntime().maxMemory();
         final long memoryBytes = memoryBytes(limits);
         return Math.max((memoryBytes - heapBytes - OVERHEAD_BYTES) / 2, memoryBytes / 8);
     }
 
-    /** The size of a node's cache: as configured, or automatic. */
+    /** Returns the configured cache size in bytes, or the automatic size if it is 0. */
     static long of(final EffectiveConfiguration configuration) {
         final long bytes = configuration.sizeBytes(ConfigKeys.STATE_CACHE_SIZE);
         return bytes != 0 ? bytes : automatic(LIMITS);
     }
 
-    /** The memory limit of the process, or else the machine's memory. */
+    /** Returns the memory limit of the process in bytes, or the machine's memory if there is no limit. */
     static long memoryBytes(final ProcessLimits limits) {
         return limits.isMemoryLimited() ? limits.memoryBytes() : MACHINE_BYTES;
     }
@@ -50,7 +47,7 @@ public final class CacheSize {
                 }
             }
         } catch (final IOException | NumberFormatException unknown) {
-            // The default heap is a quarter of the machine.
+            // Fall back to an estimate: the JVM's default maximum heap is a quarter of the machine's memory.
         }
         return 4 * heapBytes;
     }

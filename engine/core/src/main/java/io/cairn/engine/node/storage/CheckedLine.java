@@ -12,10 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * A small file of a data directory that a person can read: one line of UTF-8, {@code TITLE VERSION TEXT crc=xxxxxxxx}, with the CRC32C of everything
- * before the blank in front of it.
+ * A small, human-readable file with a checksum. It holds one line of UTF-8, {@code TITLE VERSION TEXT crc=xxxxxxxx}. The CRC32C covers everything
+ * before the space that precedes {@code crc=}.
  *
- * <p>Crash argument: written aside, forced, renamed, directory forced. A crash before the rename leaves what was there.
+ * <p>Crash safety: a temporary file is written, fsynced and renamed, and the directory is fsynced. A crash before the rename leaves the previous file
+ * unchanged.
  */
 public final class CheckedLine {
     private static final int VERSION = 1;
@@ -29,10 +30,8 @@ public final class CheckedLine {
     private int version;
 
     /**
-     * @param storageIo way to the file system.
-     * @param dir       data directory.
-     * @param name      of the file in it.
-     * @param title     first word of the line, with the blank behind it.
+     * @param name the file's name within {@code dir}.
+     * @param title the first word of the line, including the trailing space.
      */
     public CheckedLine(final StorageIo storageIo, final Path dir, final String name, final String title) {
         this.storageIo = storageIo;
@@ -41,20 +40,21 @@ public final class CheckedLine {
         this.title = title;
     }
 
-    /** @return true if there is a file, intact or not. */
+    /** Returns true if the file exists, even if it is damaged. */
     public boolean exists() {
         return storageIo.exists(path);
     }
 
     /**
-     * @return the text; null where there is no file, or a damaged one.
-     * @throws EngineException when it is of a newer version.
+     * Returns the text of the line, or null if the file is missing or damaged.
+     *
+     * @throws EngineException if the file has a newer format version.
      */
     public String read() {
         return read(VERSION);
     }
 
-    /** As {@link #read()}, for a file with several versions. */
+    /** Like {@link #read()}, but accepts format versions up to {@code versionMax}. */
     String read(final int versionMax) {
         if (!exists()) {
             return null;
@@ -75,12 +75,12 @@ public final class CheckedLine {
         return crcAt < prefix.length() || !line.startsWith(prefix) || !isChecked(line, crcAt) ? null : line.substring(prefix.length(), crcAt);
     }
 
-    /** @return version of the line that was read last; 0 if it was missing or damaged. */
+    /** Returns the format version of the line last read, or 0 if it was missing or damaged. */
     int version() {
         return version;
     }
 
-    /** @return of a line that is whole, 0 for any other. */
+    /** Returns the format version of an intact line, or 0 if the line is malformed or fails its checksum. */
     private int versionOf(final String line, final int crcAt) {
         final int end = line.indexOf(' ', title.length());
         if (!line.startsWith(title) || end < 0 || crcAt < end || !isChecked(line, crcAt)) {
@@ -97,12 +97,12 @@ public final class CheckedLine {
         return line.equals(checked(line.substring(0, crcAt)));
     }
 
-    /** Durable on return. */
+    /** Atomically replaces the file's text. The new file is durable when this method returns. */
     public void write(final String text) {
         write(VERSION, text);
     }
 
-    /** Durable on return. */
+    /** Atomically and durably replaces the file, using the given format version. */
     void write(final int newVersion, final String text) {
         final Path temporary = dir.resolve(path.getFileName() + ".tmp");
         if (storageIo.exists(temporary)) {
@@ -119,7 +119,7 @@ public final class CheckedLine {
         storageIo.forceDirectory(dir);
     }
 
-    /** Durable on return. */
+    /** Deletes the file, if it exists, and fsyncs the directory. */
     void delete() {
         if (exists()) {
             storageIo.delete(path);

@@ -11,19 +11,19 @@ import java.nio.file.Path;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The file {@code clock} of a data directory: how far log time is ahead of this machine's wall clock, so that a start can tell from the wall clock
- * how long the node was off, whatever that clock is wrong by.
+ * The file {@code clock} in a data directory. It stores the offset between log time and this machine's wall clock, so that a restarted node can
+ * compute how long it was down even if the wall clock is wrong by a constant amount.
  *
  * <pre>
- *   0 magic CAIRNCLK | 8 log time minus wall clock, ms, i64 | 16 crc i32 of everything before
+ *  0 magic CAIRNCLK | 8 log time minus wall clock, ms, i64 | 16 crc i32 of all preceding bytes
  * </pre>
  *
- * <p>Crash argument: written aside, forced, renamed, directory forced, whenever the distance has changed by a quarter of a second. A crash before the
- * rename leaves the distance before: what comes of it is as if the wall clock had been set while the node was off. Where the file is missing, damaged
- * or of a version to come nothing is known, which is what a directory of an earlier version says.
+ * <p>Crash safety: whenever the offset has changed by 250 ms, a temporary file is written, fsynced and renamed, and the directory is fsynced. A crash
+ * before the rename leaves the previous offset, with the same effect as setting the wall clock while the node was down. If the file is missing,
+ * damaged or of a newer format, the offset is unknown, as it is for directories of older releases.
  */
 public final class ClockFile {
-    /** Nothing is known of the distance. */
+    /** The value for an unknown offset between log time and the wall clock. */
     public static final long UNKNOWN = Long.MIN_VALUE;
 
     static final String FILE_NAME = "clock";
@@ -37,16 +37,12 @@ public final class ClockFile {
     private final StorageIo storageIo;
     private final Path dir;
 
-    /**
-     * @param storageIo way to the file system.
-     * @param dir       data directory.
-     */
     public ClockFile(final StorageIo storageIo, final Path dir) {
         this.storageIo = storageIo;
         this.dir = dir;
     }
 
-    /** @return log time minus wall clock in milliseconds, or {@link #UNKNOWN}. */
+    /** Returns log time minus wall-clock time in milliseconds, or {@link #UNKNOWN}. */
     public long read() {
         final Path path = dir.resolve(FILE_NAME);
         if (!storageIo.exists(path)) {
@@ -60,11 +56,7 @@ public final class ClockFile {
         }
     }
 
-    /**
-     * Durable on return.
-     *
-     * @param offsetMs log time minus wall clock.
-     */
+    /** Atomically and durably stores the offset: log time minus wall-clock time, in milliseconds. */
     public void write(final long offsetMs) {
         final Path temporary = dir.resolve(TEMPORARY_NAME);
         if (storageIo.exists(temporary)) {

@@ -7,8 +7,8 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * The file {@code diverged} of a data directory. A member writes it before it stops because its state differs from a majority's, and does not start
- * while it exists: its newest snapshot may already hold the wrong state, which a restart would serve.
+ * The file {@code diverged} in a data directory. A member writes it before stopping because its state differs from the majority's. The member refuses
+ * to start while the file exists, because its newest snapshot may already contain the wrong state.
  *
  * <pre>
  * cairn-diverged 1 entries FIRST to LAST crc=xxxxxxxx
@@ -26,10 +26,9 @@ public final class DivergedMarker {
     }
 
     /**
-     * Marks the directory, durably if the disk allows.
+     * Durably marks the directory as diverged, if the disk allows, and returns the exception that the member must stop with.
      *
-     * @param range the entries in which the member differs.
-     * @return the error with which it stops.
+     * @param range describes the entries for which this member's results differ.
      */
     public EngineException create(final String range) {
         final EngineException diverged = refusal(range);
@@ -41,7 +40,7 @@ public final class DivergedMarker {
         return diverged;
     }
 
-    /** @throws EngineException if the directory is marked. */
+    /** @throws EngineException if the directory is marked as diverged. */
     public void check() {
         if (line.exists()) {
             final String range = line.read();

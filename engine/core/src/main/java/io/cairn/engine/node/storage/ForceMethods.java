@@ -7,10 +7,10 @@ import io.cairn.engine.config.ForceChoice;
 import io.cairn.wal.ForceMethod;
 
 /**
- * From the configuration's word for a way of forcing to the log's.
+ * Maps the setting {@code wal.force.method} to the log's fsync method.
  *
- * <p>Where every command waits for a force, writing the group and forcing it is the fastest. Elsewhere nobody waits for the device, and what
- * counts is the cost of an append: a store into the mapping, while a system call for each group takes about a microsecond.
+ * <p>For {@code auto}, group commit uses pwrite and fdatasync, which is fastest when every command waits for an fsync. At the other durability levels
+ * only the cost of an append matters, so the log writes through its memory mapping and avoids a system call of about a microsecond per batch.
  */
 final class ForceMethods {
     private ForceMethods() {

@@ -9,17 +9,16 @@ import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The identity of a history: a sequence of committed entries in which each index is used once. For a cluster it is the cluster id. For a single node
- * it is the id of its log or, after a restore, the id in the file {@code history}:
+ * Identifies a <i>history</i>: a sequence of committed entries in which no index is reused. A cluster's history id is its cluster id. A single node's
+ * is the id of its log or, after a restore, the id in the file {@code history}:
  *
  * <pre>
  * cairn-history 1 ID crc=xxxxxxxx
  * </pre>
  *
- * <p>Crash argument: a restore makes the file durable before the directory can be opened, so no entry is ever added under the old id.
+ * <p>Crash safety: a restore makes the file durable before the directory can be opened, so no entry is ever appended under the old id.
  */
 public final class History {
-    /** Name in the data directory. */
     public static final String FILE_NAME = "history";
 
     private static final String TITLE = "cairn-history ";
@@ -27,23 +26,17 @@ public final class History {
     private History() {
     }
 
-    /** @return a random id for a new history. */
+    /** Returns a random, positive id for a new history. */
     public static long draw() {
         return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     }
 
-    /**
-     * @param id of a history.
-     * @return the id as messages and tools print it.
-     */
+    /** Formats a history id as messages and tools print it. */
     public static String name(final long id) {
         return Long.toHexString(id);
     }
 
-    /**
-     * @param manifest of a node's snapshot, written by any release.
-     * @return the history that the snapshot's last entry belongs to.
-     */
+    /** Returns the id of the history that a snapshot's last entry belongs to. Works for snapshots written by any release. */
     public static long of(final SnapshotManifest manifest) {
         final byte[] configuration = manifest.configuration();
         final long id = configuration.length == 0 ? 0 : ConfigurationCodec.decode(configuration).historyId();
@@ -51,12 +44,10 @@ public final class History {
     }
 
     /**
-     * The history that a directory's log ends in, which after a restore or recovery is not that of its snapshot. Only reads; the node may be running.
+     * Returns the id of the history at the end of a data directory's log. After a restore or recovery it differs from that of the directory's
+     * snapshot. This method only reads, so the node may be running.
      *
-     * @param storageIo     way to the file system.
-     * @param dataDirectory of a node.
-     * @param newest        snapshot of that node.
-     * @return the id.
+     * @param newest the newest snapshot of that node.
      */
     public static long ofDirectory(final StorageIo storageIo, final Path dataDirectory, final SnapshotManifest newest) {
         final byte[] founding = new BootstrapFile(storageIo, dataDirectory).read();
@@ -66,11 +57,8 @@ public final class History {
     }
 
     /**
-     * Starts a new history in a directory that is being restored. Durable on return; may be repeated.
-     *
-     * @param storageIo     way to the file system.
-     * @param dataDirectory locked by the caller.
-     * @param id            positive.
+     * Durably starts a new history in a directory that is being restored. Safe to repeat. The caller must hold the directory's lock, and {@code id}
+     * must be positive.
      */
     public static void begin(final StorageIo storageIo, final Path dataDirectory, final long id) {
         if (id <= 0) {
@@ -79,7 +67,7 @@ public final class History {
         new CheckedLine(storageIo, dataDirectory, FILE_NAME, TITLE).write(name(id));
     }
 
-    /** @return the id given to {@link #begin}; 0 if the directory was never restored. */
+    /** Returns the id stored by {@link #begin}, or 0 if the directory was never restored. */
     static long read(final StorageIo storageIo, final Path dataDirectory) {
         final CheckedLine line = new CheckedLine(storageIo, dataDirectory, FILE_NAME, TITLE);
         if (!line.exists()) {

@@ -11,26 +11,32 @@ import java.nio.file.Path;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The word, durable before a snapshot from another member is published, that this snapshot may lie ahead of the log. Without it a start that finds
- * a log which ends before the newest snapshot must take it for a log that was lost.
+ * The file {@code install.intent}, which is made durable before a snapshot from another member is published. It records that the snapshot may be
+ * ahead of the log. Without it, recovery must assume that a log which ends before the newest snapshot has lost entries.
  *
  * <pre>
- *   install.intent:  0 magic i64 | 8 index i64 | 16 term i64 | 24 CRC32C of all before i32
+ *  0 magic i64 | 8 index i64 | 16 term i64 | 24 CRC32C of all preceding bytes i32
  * </pre>
  *
- * <p>A chain is published from its first snapshot on, each with an intent of its own that replaces the one before it: a start that finds an
- * intent, and a newest snapshot at or before it that the log does not hold, finds either the one that was intended or one that it is built on, and
- * treats both alike. So an intent outlives a transfer that broke off, and is removed by the next installation or the next start: as long as the log
- * holds the newest snapshot it changes nothing.
+ * <p>A snapshot chain is published oldest first, and each snapshot's intent replaces the previous one. If recovery finds an intent, and the newest
+ * snapshot is at or before it but not in the log, that snapshot is either the intended one or an earlier one of its chain. Both are handled alike. An
+ * intent therefore outlives an interrupted transfer, until the next installation or restart removes it. It has no effect as long as the log contains
+ * the newest snapshot's last entry.
  *
- * <p>Crash, step by step: (1) intent written, forced, renamed, directory forced: the snapshot is not there yet, a start removes the intent and goes
- * on with state and log as they were. (2) The snapshot is published: a start restores it, finds that the log does not hold its last entry, resets
- * the log to it and removes the intent. (3) The log's own intent to be reset is durable: the log's recovery finishes that; the rest as in (2), with
- * nothing to reset. (4) The log is reset: the same. (5) The intent is removed: an ordinary start. A snapshot that turns out damaged at (2) is set
- * aside and the node goes on with what was there before, since the log is untouched until the snapshot has been restored.
+ * <p>A crash after each step of an installation is recovered as follows:
+ * <ol>
+ * <li>The intent is written, fsynced and renamed, and the directory is fsynced. The snapshot is not published yet, so recovery removes the intent and
+ * continues with the old state and log.</li>
+ * <li>The snapshot is published. Recovery restores it, finds that the log lacks its last entry, resets the log to it, and removes the intent.</li>
+ * <li>The log's own reset intent is durable. The log's recovery completes the reset; the rest is as in step 2, with nothing left to reset.</li>
+ * <li>The log is reset. Recovery is as in step 3.</li>
+ * <li>The intent is removed. The next start is an ordinary one.</li>
+ * </ol>
+ * If the snapshot turns out to be damaged in step 2, it is set aside and the node continues with its previous state, because the log is not touched
+ * until the snapshot has been restored.
  *
- * @param index last entry that the snapshot includes.
- * @param term  of that entry.
+ * @param index the last entry that the snapshot includes.
+ * @param term the term of that entry.
  */
 record InstallIntent(long index, long term) {
     private static final String FILE_NAME = "install.intent";
@@ -59,7 +65,10 @@ record InstallIntent(long index, long term) {
         io.forceDirectory(dir);
     }
 
-    /** @return what is intended; null when nothing is. A damaged one says nothing: the file is complete before it has its name. */
+    /**
+     * Returns the stored intent, or null if there is none. A damaged file is ignored; it cannot be a torn write, because the file is complete before
+     * it is renamed.
+     */
     static InstallIntent read(final StorageIo io, final Path dir) {
         final Path path = dir.resolve(FILE_NAME);
         if (!io.exists(path)) {

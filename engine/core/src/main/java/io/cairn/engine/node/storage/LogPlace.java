@@ -12,21 +12,21 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * Whether the log that a data directory is opened with is the one that it was used with. A disk that is not mounted and a {@code wal.dir} that was
- * forgotten or mistyped look like a log that is still to be made, and a new one beside a used state would forget everything without a word.
+ * Verifies that a data directory is opened with the same log that it was used with. An unmounted disk, or a missing or mistyped {@code wal.dir},
+ * looks like a log that has not been created yet. Creating a new one would silently lose all entries.
  *
- * <p>Evidence that there was a log: the file {@code machine}, which is written once the log is durable and before its first entry, so that a crash
- * amid the very first start leaves a directory that passes; or a snapshot. Where the log is outside of the data directory its place and identity are
- * noted in the file {@code log}, for people and against another log in its place:
+ * <p>A log must exist if there is a snapshot or the file {@code machine}. That file is written after the log is durable and before its first entry,
+ * so a crash during the very first start leaves a directory that passes the check. If the log is outside the data directory, the file {@code log}
+ * records its path for operators, and its id so that a different log is detected:
  *
  * <pre>
  * cairn-log 1 IDENTITY PATH crc=xxxxxxxx
  * </pre>
  *
- * The note follows a log that is moved, and a directory without it loses only these two.
+ * <p>The file is updated when the log is moved. Without it, only the path hint and the id check are lost.
  *
- * <p>The file's version is one more than the {@link FeatureLevel} that a single node may have used in the log, so that an older program refuses the
- * directory instead of misreading entries. For a log in its default place the text is {@code default}.
+ * <p>The file's version is one more than the highest {@link FeatureLevel} that a single node may have used in the log, so that an older release
+ * rejects the directory instead of misreading entries. For a log in the default location the text is {@code default}.
  */
 public final class LogPlace {
     static final String FILE_NAME = "log";
@@ -49,27 +49,20 @@ public final class LogPlace {
         noted = DEFAULT_PLACE.equals(text) ? null : text;
     }
 
-    /**
-     * Finds the log without the node's configuration.
-     *
-     * @param storageIo     file system.
-     * @param dataDirectory of a node.
-     * @return where the node last opened its log.
-     */
+    /** Returns the directory in which a node last opened its log, without needing the node's configuration. */
     public static Path find(final StorageIo storageIo, final Path dataDirectory) {
         final Path below = dataDirectory.resolve(NodeStorage.WAL_DIRECTORY);
         final LogPlace place = new LogPlace(storageIo, dataDirectory, below);
         final Path last = place.noted == null ? below : Path.of(place.noted.substring(place.noted.indexOf(' ') + 1));
-        // The note of a copied data directory may still point into the original.
+        // If the data directory was copied, the recorded path may still point into the original. Use the copy's own log in that case.
         return storageIo.exists(last.resolveSibling(MachineIdentity.FILE_NAME)) ? dataDirectory.resolve(last.getFileName()) : last;
     }
 
     /**
-     * Before anything is made where the log should be.
+     * Checks the log directory. Must be called before anything is created in it.
      *
-     * @param snapshotDirectory of the node.
-     * @param isMember          of a cluster, which has others to be sent everything by.
-     * @throws EngineException when the log is not there, or another one is.
+     * @param isMember true for a cluster member, for which the error suggests rejoining with an empty directory.
+     * @throws EngineException if the expected log is missing, or a different log is in its place.
      */
     void check(final Path snapshotDirectory, final boolean isMember) {
         if (!LogFormat.isBlank(storageIo, logDirectory)) {
@@ -88,7 +81,7 @@ public final class LogPlace {
         try {
             identity = WriteAheadLog.clusterIdOf(storageIo, logDirectory);
         } catch (final StorageException | WalException unreadable) {
-            // Opening it says so, and what can be done.
+            // Opening the log will report this error, together with the remedy.
             return;
         }
         if (noted != null && !noted.startsWith(Long.toHexString(identity) + " ")) {
@@ -106,11 +99,10 @@ public final class LogPlace {
     }
 
     /**
-     * The log is open and belongs to the directory.
+     * Records the log's id and location, after it has been opened and found to belong to this directory.
      *
-     * @param identity of the log.
-     * @param level    feature level to record, unless a higher one is recorded.
-     * @return the level that is recorded now.
+     * @param level the feature level to record, unless a higher one is already recorded.
+     * @return the feature level that is recorded now.
      */
     int note(final long identity, final int level) {
         final String text = Long.toHexString(identity) + " " + logDirectory.toAbsolutePath().normalize();
@@ -127,7 +119,7 @@ public final class LogPlace {
             if (failure.kind() != StorageException.Kind.NO_SPACE) {
                 throw failure;
             }
-            // A full disk keeps nobody from opening: the next start notes it.
+            // A full disk must not prevent the node from starting. The next start writes the file.
             return recorded;
         }
     }

@@ -7,20 +7,21 @@ import io.cairn.wal.WriteAheadLog;
 
 import java.util.stream.Stream;
 
-/** How much of the log that snapshots cover is kept for slow followers and subscribers. The log itself applies {@code log.trailing.bytes}. */
+/**
+ * Computes how many entries before a snapshot are kept in the log for slow followers and change streams. The log itself enforces
+ * {@code log.trailing.bytes}.
+ */
 public final class LogRetention {
     private LogRetention() {
     }
 
     /**
-     * Subtracts {@code log.trailing.entries}, as far as {@code log.trailing.bytes.max} allows. The log that the fallback keeps serves followers too,
-     * so the bytes count back from the newest snapshot. It parses both keys, so do not call it in every cycle.
+     * Returns the index before which the log may be compacted, at most {@code coveredIndex}. It keeps {@code log.trailing.entries}, limited by
+     * {@code log.trailing.bytes.max}. The byte limit counts back from the newest snapshot, because the log kept for the fallback snapshot serves
+     * followers too. This method parses both keys, so do not call it in every duty cycle.
      *
-     * @param configuration of the node.
-     * @param log           of the node.
-     * @param coveredIndex  recovery needs no entry before this one.
-     * @param newestIndex   of the newest snapshot.
-     * @return the entries before this one may be released; at most {@code coveredIndex}.
+     * @param coveredIndex recovery needs no entry before this index.
+     * @param newestIndex the index of the newest snapshot.
      */
     public static long releasableIndex(
         final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
@@ -29,13 +30,16 @@ public final class LogRetention {
         return bytesMax == 0 ? byEntries : Math.max(byEntries, Math.min(coveredIndex, log.firstIndexKeeping(newestIndex, bytesMax)));
     }
 
-    /** Whether the user has chosen the trailing log, which is then kept even where disk is to be given back. A profile does not count. */
+    /**
+     * Returns true if the user, rather than a profile, has set a {@code log.trailing} key. The trailing log is then kept even when the node would
+     * otherwise reclaim its disk space.
+     */
     public static boolean isExplicit(final EffectiveConfiguration configuration) {
         return Stream.of(ConfigKeys.LOG_TRAILING_ENTRIES, ConfigKeys.LOG_TRAILING_BYTES_MAX, ConfigKeys.LOG_TRAILING_BYTES)
             .anyMatch(key -> isSetByUser(configuration, key));
     }
 
-    /** Whether the user has asked for the fallback, which then stays, with its log, even on a full volume. */
+    /** Returns true if the user has explicitly enabled the fallback snapshot. It is then kept, with its log, even on a full volume. */
     public static boolean isFallbackRequired(final EffectiveConfiguration configuration) {
         return configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK) && isSetByUser(configuration, ConfigKeys.SNAPSHOT_FALLBACK);
     }
@@ -44,7 +48,7 @@ public final class LogRetention {
         return configuration.setting(key).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0;
     }
 
-    /** The size of the segments before {@link #releasableIndex}, less those that the log keeps by itself. */
+    /** Returns the bytes that compaction could free: the segments before {@link #releasableIndex}, less {@code log.trailing.bytes}. */
     static long releasableBytes(
         final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
         final long bytes = log.sizeBytesBefore(releasableIndex(configuration, log, coveredIndex, newestIndex));

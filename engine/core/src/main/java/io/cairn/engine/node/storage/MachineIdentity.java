@@ -6,22 +6,19 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * The file {@code machine} of a data directory: which state machine its log is for, so that no other machine ever applies it. One line,
- * readable by a person:
+ * The file {@code machine} in a data directory. It names the state machine that the log belongs to, so that no other state machine ever applies it.
+ * Snapshots record the name too, but this file also covers the time before the first snapshot. It is a {@link CheckedLine}:
  *
  * <pre>
  * cairn-machine 1 NAME crc=xxxxxxxx
  * </pre>
  *
- * The CRC32C is that of everything before the blank in front of it. A snapshot says the same of itself; this file says it from the first entry
- * on.
- *
- * <p>Crash argument: written aside, forced, renamed, directory forced, before the first entry is logged. A crash before the rename leaves a
- * directory without entries and without the file, which the next start writes. A directory whose file was lost takes the name of the next
- * machine that opens it: the file guards against mistakes, it holds no data.
+ * <p>Crash safety: a temporary file is written, fsynced and renamed, and the directory is fsynced, before the first entry is appended. A crash before
+ * the rename leaves a directory without entries, and the next start writes the file. If the file is lost, the next state machine to open the
+ * directory claims it. The file only guards against mistakes and holds no data.
  */
 public final class MachineIdentity {
-    /** Name in the data directory. It is there from the end of the first start on, so wherever there is a log to be missed. */
+    /** The file's name. The file exists once the first start has completed, so its presence also proves that a log was created. */
     public static final String FILE_NAME = "machine";
 
     private static final String TITLE = "cairn-machine ";
@@ -30,12 +27,9 @@ public final class MachineIdentity {
     }
 
     /**
-     * Which machine a directory is for.
+     * Returns the name of the state machine that a data directory belongs to, or null if none is recorded yet.
      *
-     * @param storageIo way to the file system.
-     * @param dir       data directory.
-     * @return the machine's name; null where nobody has claimed the directory yet.
-     * @throws EngineException when the file is damaged, or of a newer version.
+     * @throws EngineException if the file is damaged or has a newer format version.
      */
     public static String nameOf(final StorageIo storageIo, final Path dir) {
         final CheckedLine line = new CheckedLine(storageIo, dir, FILE_NAME, TITLE);
@@ -48,7 +42,7 @@ public final class MachineIdentity {
         return name;
     }
 
-    /** Refuses a directory of another machine. A directory without the file passes. */
+    /** Throws if the directory belongs to a different state machine. A directory without the file is accepted. */
     static void check(final StorageIo storageIo, final Path dir, final String name) {
         final String found = nameOf(storageIo, dir);
         if (found != null && !found.equals(name)) {
@@ -58,7 +52,7 @@ public final class MachineIdentity {
         }
     }
 
-    /** Claims a directory that nobody has claimed yet. */
+    /** Records the state machine's name, unless the directory already has one. */
     static void claim(final StorageIo storageIo, final Path dir, final String name) {
         final CheckedLine line = new CheckedLine(storageIo, dir, FILE_NAME, TITLE);
         if (!line.exists()) {

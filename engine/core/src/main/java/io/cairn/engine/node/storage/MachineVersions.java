@@ -3,16 +3,16 @@ package io.cairn.engine.node.storage;
 import io.cairn.engine.client.EngineException;
 import io.cairn.fsm.StateMachine;
 
-/** Keeps the code of a state machine away from a state or an entry of a version that it does not implement. */
+/** Prevents a state machine from running on a state or log entry whose version its code does not implement. */
 public final class MachineVersions {
     private MachineVersions() {
     }
 
     /**
-     * @param machine that is to continue.
-     * @param version that it needs.
-     * @param where   the start of the message, up to the word "version".
-     * @throws TooOldException if the machine's code is below that version.
+     * Checks that a state machine implements at least the given version.
+     *
+     * @param where the beginning of the error message, up to the word "version".
+     * @throws TooOldException if the state machine's code is older than that version.
      */
     public static void check(final StateMachine machine, final int version, final String where) {
         if (machine.version() < 0) {
@@ -24,7 +24,10 @@ public final class MachineVersions {
         }
     }
 
-    /** The code is older than its data. Unlike other exceptions while an entry is applied, this is no fault of the machine. */
+    /**
+     * Thrown if the state machine's code is older than its data. Unlike other exceptions while an entry is applied, it does not indicate a bug in the
+     * state machine.
+     */
     public static final class TooOldException extends EngineException {
         private static final long serialVersionUID = 1L;
 

@@ -23,23 +23,23 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Opens the log and the snapshots of a locked data directory, restores the pages of the newest intact snapshot, and checks that the log continues
- * it. An error that may pass refuses the start and sets nothing aside.
+ * Recovers a locked data directory: opens the log and the snapshot store, restores the newest intact snapshot, and checks that the log continues it.
+ * An error that may be transient fails the start without setting any snapshot aside.
  *
- * <p>Owner: the thread that opens the node; read-only afterwards.
+ * <p>Used by the thread that opens the node, and read-only afterwards.
  */
 final class NodeRecovery {
-    /** A state of this size is read in a few milliseconds, so it is always preloaded. */
+    /** A state up to this size is read in a few milliseconds, so it is always preloaded. */
     private static final long PRELOAD_BYTES = 16 << 20;
     private static final long SMALL_STATE_BYTES = 64 << 20;
-    /** For the node's small files. The planner reserves the room of the log. */
+    /** Disk space that snapshots leave free for the node's small files. The snapshot planner reserves space for the log separately. */
     private static final long SPACE_RESERVE_BYTES = 1 << 20;
     private static final int SNAPSHOT_SLICE_MIN = 128 << 10;
     private static final int SNAPSHOT_SLICE_MAX = 1 << 20;
     private static final long SNAPSHOT_FORCE_MIN = 1 << 20;
     private static final long SNAPSHOT_FORCE_MAX = 8 << 20;
 
-    /** Forces of a snapshot per second, about. */
+    /** The approximate number of fsyncs per second while a rate-limited snapshot is written. */
     private static final int SNAPSHOT_FORCE_RATE = 128;
 
     private final NodeSettings settings;
@@ -61,9 +61,9 @@ final class NodeRecovery {
     private boolean needsSnapshot;
 
     /**
-     * @param state         receives the restored state, which has no machine yet.
-     * @param resources     takes what was opened, to close it in reverse order.
-     * @param earlierDamage what earlier attempts to open have met while they read the state.
+     * @param state receives the restored state, before its state machine is opened.
+     * @param resources receives each opened resource, so that the caller can close them in reverse order.
+     * @param earlierDamage the damage that earlier attempts to open the node found in its snapshots.
      */
     NodeRecovery(
         final NodeSettings settings,
@@ -87,14 +87,15 @@ final class NodeRecovery {
     /**
      * Opens the log and the snapshot store.
      *
-     * @param mayTakeBack whether to take back intact snapshots that an earlier run has set aside.
-     * @return those that were taken back. If there are any, everything must be closed and opened again.
+     * @param mayTakeBack true to reinstate snapshots that an earlier run set aside as damaged, if they prove to be intact.
+     * @return the names of the reinstated snapshots. If there are any, the caller must close everything and open it again.
      */
     List<String> open(final boolean mayTakeBack) {
         try {
             openLog(settings.dataDirectory());
         } catch (final WalException ex) {
-            // A snapshot that was set aside may cover the damage. Those of a single node are never ahead of its log.
+            // A snapshot that was set aside may cover the log's damage. Any intact one can be reinstated, because a single node's snapshots are never
+            // ahead of its log.
             final List<String> taken = mayTakeBack && !settings.member() && snapshots != null && log == null ?
                 snapshots.damage().takeBack(manifest -> true) : List.of();
             if (taken.isEmpty()) {
@@ -105,11 +106,11 @@ final class NodeRecovery {
         if (snapshots == null) {
             openSnapshots(log.clusterId());
         }
-        // A member may have set aside a received snapshot that its log never continued.
+        // Reinstate only snapshots that match the log, because a member may have set aside a received snapshot that it never installed.
         return mayTakeBack ? snapshots.damage().takeBack(manifest -> logHolds(manifest.index(), manifest.term())) : List.of();
     }
 
-    /** Restores the state, unless opening the log has needed it, and checks it against the log. */
+    /** Restores the state, unless that was already needed to open the log, and checks that the log continues it. */
     void restore() {
         if (configuration.bool(ConfigKeys.VERIFY_ON_OPEN)) {
             verifyAll(settings.dataDirectory());
@@ -123,10 +124,10 @@ final class NodeRecovery {
     }
 
     /**
-     * After a failed start.
+     * Called after a failed start. If a damaged page caused the failure, sets its snapshot aside, provided that the node can recover without it.
      *
-     * @param lines takes the damage.
-     * @return true if the start has met a damaged page, and its snapshot was set aside because the node can do without it.
+     * @param lines receives a description of the damage.
+     * @return true if a snapshot was set aside, so that the start should be retried.
      */
     boolean setAsideDamagedPage(final List<String> lines) {
         final List<SnapshotFinding> found = state.get() == null ? List.of() : snapshots.takeDamage(state.get().tables().arena());
@@ -144,8 +145,8 @@ final class NodeRecovery {
     }
 
     /**
-     * Opens the log; where it refuses because of damage, the newest whole snapshot is restored first, and the log is opened without what that covers:
-     * a bad record behind a valid snapshot never stops a start.
+     * Opens the log. If it is damaged, restores the newest intact snapshot and opens the log again, ignoring the entries that the snapshot covers. A
+     * bad record before a valid snapshot therefore never prevents a start.
      */
     private void openLog(final Path dir) {
         if (settings.member()) {
@@ -165,7 +166,7 @@ final class NodeRecovery {
                 throw ex;
             }
             log = new WriteAheadLog(NodeStorage.walContext(settings).coveredIndex(appliedIndex).conclude());
-            // What a crash tore is no damage.
+            // A torn write at the end of the log is a normal result of a crash, so it alone causes no warning.
             if (log.repairs().count() > 0 || log.recovery().isEndLost() || log.recovery().tornIndex() <= 0) {
                 log.recovery().findings().forEach(finding -> warnings.add(finding.toString()));
             }
@@ -177,8 +178,8 @@ final class NodeRecovery {
     }
 
     /**
-     * A member starts over damage that no snapshot covers: it repairs it from the others. Where it does not know any more what it promised, a copy of
-     * the file that is damaged does not say so either: it has to come back as a new one.
+     * Opens a member's log, which may have damaged entries because the member repairs them from its peers. If the hard state is lost, an older copy
+     * of the file cannot replace it, and the member must rejoin with an empty directory.
      */
     private void openLogOfMember(final Path dir) {
         try {
@@ -214,8 +215,8 @@ final class NodeRecovery {
     }
 
     /**
-     * Where the rate is limited, small slices keep the Snapshotter from holding a core for long, and small forces from holding up the log's: a group
-     * that is forced meanwhile waits for what is queued before it.
+     * Builds the snapshot store's settings. With a rate limit, small slices keep the Snapshotter from occupying a core for long. Frequent small
+     * fsyncs keep it from delaying the log's fsyncs, which wait for the writes queued before them.
      */
     private SnapshotContext snapshotContext() {
         final long rate = configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE);
@@ -240,16 +241,19 @@ final class NodeRecovery {
             .releasableLogBytes(this::releasableLogBytes);
     }
 
-    /** A volume that is short of space keeps no trailing log. */
+    /** Returns the log bytes that compaction up to {@code coveredIndex} would free. If the volume is short of space, no trailing log is kept. */
     private long releasableLogBytes(final long coveredIndex) {
         return snapshots.upkeep().isShortOfSpace() ? log.sizeBytesBefore(coveredIndex) :
             LogRetention.releasableBytes(configuration, log, coveredIndex, Math.max(coveredIndex, snapshots.newestIndex()));
     }
 
-    /** Every byte on disk, not only what a start reads. A damaged log refuses to start; a damaged snapshot is set aside. */
+    /**
+     * Verifies every byte of the log and the snapshots, not only what recovery reads. A damaged log fails a single node's start, whereas a member
+     * repairs it. A damaged snapshot is set aside.
+     */
     private void verifyAll(final Path dir) {
         final List<WalFinding> found = new ArrayList<>(WalVerifier.verify(storageIo, walDirectory).findings());
-        // A spare holds nothing yet; what a crash left in it is overwritten before it is used.
+        // Ignore spare segments. They hold no entries, and anything that a crash left in them is overwritten before use.
         found.removeIf(finding -> finding.file().getFileName().toString().startsWith("spare-"));
         if (settings.member()) {
             for (final WalFinding finding : found) {
@@ -282,8 +286,8 @@ final class NodeRecovery {
     }
 
     /**
-     * A crash between the publication of a snapshot that came from another member and the end of the log before it is finished here: the intent says
-     * that the log may end before the snapshot, or before an earlier one of the same chain.
+     * Completes a snapshot installation that crashed after the snapshot was published but before the log was reset. The {@link InstallIntent} shows
+     * that the log may legitimately end before that snapshot, or before an earlier one of its chain.
      */
     private void finishInstallation(final Path dir) {
         final InstallIntent intent = InstallIntent.read(storageIo, dir);
@@ -294,7 +298,7 @@ final class NodeRecovery {
         if (settings.member() && isMeant && !logHolds(appliedIndex, appliedTerm)) {
             log.reset(appliedIndex, appliedTerm, state.get().chain());
         }
-        // A received snapshot that was skipped may still have its name, and be readable at the next start.
+        // Keep the intent while a skipped snapshot is still in place, because that snapshot may be readable at the next start.
         if (restoreReport.skipped().stream().noneMatch(name -> storageIo.exists(snapshotDirectory.resolve(name)))) {
             InstallIntent.remove(storageIo, dir);
         }
@@ -304,7 +308,10 @@ final class NodeRecovery {
         return index <= log.lastIndex() && (index < log.firstIndex() - 1 || log.termAt(index) == term);
     }
 
-    /** The log must begin at or before the entry behind the snapshot, and reach at least to the snapshot: a gap refuses to start. */
+    /**
+     * Checks that the log starts no later than the entry after the snapshot, and reaches at least the snapshot's index. A mismatch fails the start,
+     * except that a member with a gap before its log requests a snapshot from its peers.
+     */
     private void checkLogMeetsSnapshot() {
         if (log.firstIndex() > appliedIndex + 1) {
             if (settings.member()) {
@@ -333,8 +340,8 @@ final class NodeRecovery {
     }
 
     /**
-     * Frees a segment if the log has no room for another one. If the restored snapshot is intact, the log need not reach back before it, unless the
-     * user has asked for the fallback.
+     * Compacts the log if the disk has no space for another segment. If the restored snapshot is intact, earlier entries are not needed, unless the
+     * user has explicitly enabled the fallback snapshot.
      */
     private void relieveLog() {
         if (!log.allocator().hasRoom() && appliedIndex > 0 && snapshots.isWhole(state.get().manifest())) {

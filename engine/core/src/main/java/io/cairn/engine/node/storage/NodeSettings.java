@@ -14,22 +14,17 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What one node is made of, concluded.
+ * The validated settings and collaborators of one node.
  *
- * @param dataDirectory        where everything is.
- * @param configuration        every setting.
- * @param stateMachineName     written into snapshots.
- * @param stateMachineSupplier called once, and again for each snapshot that is installed while the node runs.
- * @param storageIo            way to the file system.
- * @param epochClock           wall clock.
- * @param nanoClock            monotonic clock.
- * @param threadFactory        makes the agents' threads.
- * @param failureHandler       told once when the node stops by itself.
- * @param backgroundThreads    false where no thread may be started: the engine is driven by hand.
- * @param scheduleSeed         then draws which agent runs next.
- * @param slowAgent            the one that gets far fewer turns than the others then; −1 for none.
- * @param newClusterId         what a directory is formatted with; 0 for one of its own.
- * @param member               true for a member of a cluster, which can ask others for what it lost.
+ * @param stateMachineName the name recorded in snapshots.
+ * @param stateMachineSupplier called once at startup, and again for each snapshot installed while the node runs.
+ * @param threadFactory creates the agents' threads.
+ * @param failureHandler called once if the node stops because of an error.
+ * @param backgroundThreads false if the node may start no threads, so that the caller drives the agents.
+ * @param scheduleSeed without background threads, seeds the choice of the next agent to run.
+ * @param slowAgent without background threads, the agent that gets far fewer turns than the others; −1 for none.
+ * @param newClusterId the id with which a new directory is formatted, or 0 to generate one.
+ * @param member true for a member of a cluster, which can recover lost data from its peers.
  */
 public record NodeSettings(
     Path dataDirectory,
@@ -47,22 +42,22 @@ public record NodeSettings(
     long newClusterId,
     boolean member) {
 
-    /** The key-value machine, which any thread may run. */
+    /** Creates the built-in key-value state machine, which is safe to run on any thread. */
     public static final Supplier<StateMachine> KEY_VALUE_MACHINE = KeyValueStateMachine::new;
-    /** The name of the built-in machine. */
+    /** The name under which the built-in key-value state machine is recorded in data directories and snapshots. */
     public static final String KEY_VALUE_NAME = "key-value";
 
-    /** @return true if the state is in the key-value machine's form. */
+    /** Returns true if the state has the format of the built-in key-value state machine. */
     public boolean isKeyValue() {
         return KEY_VALUE_NAME.equals(stateMachineName);
     }
 
-    /** The simulator passes its hooks with its clock, so that the public context needs no setting for them. */
+    /** Returns the simulator's hooks, if any. The simulator's clock implements them, so that the public context needs no setting for them. */
     public SimulationHooks hooks() {
         return nanoClock instanceof SimulationHooks hooks ? hooks : SimulationHooks.NONE;
     }
 
-    /** @return the threads of this node. */
+    /** Resolves the threading mode of this node from its configuration. */
     public ThreadChoice threads() {
         return ThreadChoice.of(configuration, member, stateMachineSupplier == KEY_VALUE_MACHINE);
     }

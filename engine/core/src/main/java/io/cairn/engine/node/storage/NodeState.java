@@ -11,10 +11,11 @@ import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.CloseHelper;
 
 /**
- * The state of a node as it was restored: pages, sessions, machine, and the entry they are as of. A snapshot that is installed while the node runs
- * makes a second one, which takes the first one's place between two entries.
+ * A node's state: its tables, sessions and state machine, and the snapshot that they were restored from. Installing a snapshot at runtime creates a
+ * second instance, which replaces the first between two entries.
  *
- * <p>Owner: the Applier, once it was handed over; the machine's checks also the Sequencer's, views anybody's.
+ * <p>Owned by the Applier once it has been handed over. The Sequencer also calls the state machine to validate commands, and any thread may use read
+ * views.
  */
 public final class NodeState implements AutoCloseable {
     private final Tables tables;
@@ -25,7 +26,7 @@ public final class NodeState implements AutoCloseable {
     private StateMachine machine;
     private PageCache cache;
 
-    /** Blank. */
+    /** Creates an empty state that has no snapshot. */
     NodeState(final Tables tables) {
         this.tables = tables;
         views = new ReadViews(tables);
@@ -33,7 +34,7 @@ public final class NodeState implements AutoCloseable {
         source = SnapshotSource.EMPTY;
     }
 
-    /** Of pages that were restored and changed, as they were published. */
+    /** Creates a state from tables that were restored, updated by an incremental snapshot, and then published with the given manifest. */
     NodeState(final Tables tables, final SnapshotManifest manifest) {
         this.tables = tables;
         views = new ReadViews(tables);
@@ -62,52 +63,49 @@ public final class NodeState implements AutoCloseable {
         return cache;
     }
 
-    /** @return the paged state. */
     public Tables tables() {
         return tables;
     }
 
-    /** @return freezes the state and opens read views. */
+    /** Returns the object that freezes this state and opens read views of it. */
     public ReadViews views() {
         return views;
     }
 
-    /** @return the session table. */
     public SessionTable sessions() {
         return sessions;
     }
 
-    /** @return the state machine, restored. */
     public StateMachine machine() {
         return machine;
     }
 
-    /** @return the snapshot it was restored from, or null. */
+    /** Returns the manifest of the snapshot that this state was restored from, or null if it started empty. */
     public SnapshotManifest manifest() {
         return manifest;
     }
 
-    /** @return last entry the state included when it was restored. */
+    /** Returns the last log index of the snapshot that this state was restored from, or 0 if it started empty. */
     public long index() {
         return manifest == null ? 0 : manifest.index();
     }
 
-    /** @return its term. */
+    /** Returns the term of the restored snapshot's last entry, or 0 if there is no snapshot. */
     public long term() {
         return manifest == null ? 0 : manifest.term();
     }
 
-    /** @return its log time. */
+    /** Returns the timestamp of the restored snapshot's last entry, or 0 if there is no snapshot. */
     public long timestampMs() {
         return manifest == null ? 0 : manifest.timestampMs();
     }
 
-    /** @return its chain value. */
+    /** Returns the chain checksum of the restored snapshot's last entry, or 0 if there is no snapshot. */
     public int chain() {
         return manifest == null ? 0 : manifest.walChain();
     }
 
-    /** The machine, then the pages; those that a view still reads go with the view. */
+    /** Closes the state machine and then the pages. Pages that an open read view still uses are freed when that view is closed. */
     @Override
     public void close() {
         CloseHelper.closeAll(machine, tables.arena());

@@ -30,18 +30,18 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Everything a node has on disk, opened: the data directory's lock, the log, the snapshots, and the state as of the newest snapshot that is
- * intact. The entries after it are applied by the pipeline.
+ * A node's open storage: the lock on its data directory, the log, the snapshots, and the state restored from the newest intact snapshot. The pipeline
+ * applies the entries after that snapshot.
  *
- * <p>Errors: {@link EngineException} with one line that says what is wrong, where, and the remedy. Nothing stays open or locked then, and
- * nothing that was stored is touched.
+ * <p>If opening fails, an {@link EngineException} states the problem, its location and the remedy in one line. Nothing is then left open or locked,
+ * and no stored data is lost.
  */
 public final class NodeStorage implements AutoCloseable {
-    /** Directory of the log below the data directory. */
+    /** The default name of the log's directory within the data directory. */
     public static final String WAL_DIRECTORY = "wal";
-    /** Directory of the snapshots below the data directory. */
+    /** The default name of the snapshot directory within the data directory. */
     public static final String SNAPSHOT_DIRECTORY = "snapshots";
-    /** Directory of the scratch file below the data directory. */
+    /** The default name of the directory for the state's scratch file, within the data directory. */
     public static final String STATE_DIRECTORY = "state";
 
     private final NodeSettings settings;
@@ -53,7 +53,7 @@ public final class NodeStorage implements AutoCloseable {
     private SnapshotStore snapshots;
     private final GradualRemoval snapshotRemoval;
     private final StateFactory states;
-    /** Written before the threads start, and by the Snapshotter when a snapshot is installed. */
+    /** The state in use. Set before the agents start, and replaced by {@link #adopt} when a snapshot is installed. */
     private final AtomicReference<NodeState> state = new AtomicReference<>();
     private LogPlace place;
     private LogCursor applierCursor;
@@ -71,12 +71,7 @@ public final class NodeStorage implements AutoCloseable {
         recovery = new NodeRecovery(settings, states, snapshotRemoval, state, open::push, earlierDamage);
     }
 
-    /**
-     * Open a data directory, or format an empty one.
-     *
-     * @param settings concluded.
-     * @return the storage.
-     */
+    /** Opens and recovers a data directory, or formats it if it is empty. */
     public static NodeStorage open(final NodeSettings settings) {
         final List<String> damage = new ArrayList<>();
         final List<String> notes = new ArrayList<>();
@@ -92,7 +87,7 @@ public final class NodeStorage implements AutoCloseable {
                 takenBack.forEach(name -> notes.add("the snapshot " + name + " had been set aside as damaged; it is intact and was taken back"));
             } catch (final Throwable ex) {
                 try (storage) {
-                    // Each further round sets a snapshot aside, so this ends.
+                    // Each retry sets another snapshot aside, so the loop terminates.
                     if (!(ex instanceof RuntimeException) || !storage.recovery.setAsideDamagedPage(damage)) {
                         throw ex;
                     }
@@ -102,7 +97,10 @@ public final class NodeStorage implements AutoCloseable {
         }
     }
 
-    /** @return the snapshots that were taken back. If there are any, the files must be opened again. */
+    /**
+     * Locks and checks the data directory, and opens the log and the snapshot store. Returns the names of reinstated snapshots; if there are any, the
+     * files must be opened again.
+     */
     private List<String> openFiles(final boolean mayTakeBack) {
         final Path dir = settings.dataDirectory();
         storageIo.createDirectories(dir);
@@ -134,20 +132,17 @@ public final class NodeStorage implements AutoCloseable {
         }
     }
 
-    /** @return the {@link History} of a single node; a member has that of its cluster instead. */
+    /** Returns the {@link History} id of a single node. A member uses its cluster id instead. */
     public long singleHistoryId() {
         return singleHistoryId;
     }
 
-    /** @return the {@link FeatureLevel} that a single node may use: programs below it refuse the directory. */
+    /** Returns the {@link FeatureLevel} that a single node may use. Releases below that level refuse to open the directory. */
     public int singleFeatureLevel() {
         return singleFeatureLevel;
     }
 
-    /**
-     * @param settings of a node.
-     * @return how its log is opened; not concluded.
-     */
+    /** Builds the log's settings from the node's. The caller may adjust the context, and must conclude it. */
     public static WalContext walContext(final NodeSettings settings) {
         final EffectiveConfiguration configuration = settings.configuration();
         return new WalContext()
@@ -167,15 +162,12 @@ public final class NodeStorage implements AutoCloseable {
             .epochClockMs(settings.epochClock()::time);
     }
 
-    /** @return what frees the room of removed snapshots; driven by the Snapshotter. */
+    /** Returns the component that gradually frees the disk space of removed snapshots. The Snapshotter drives it. */
     public GradualRemoval snapshotRemoval() {
         return snapshotRemoval;
     }
 
-    /**
-     * @param settings of a node.
-     * @return where its log is.
-     */
+    /** Returns the log's directory: {@code wal.dir}, or the default within the data directory. */
     public static Path walDirectory(final NodeSettings settings) {
         return settings.configuration().directory(ConfigKeys.WAL_DIR, settings.dataDirectory().resolve(WAL_DIRECTORY));
     }
@@ -184,20 +176,16 @@ public final class NodeStorage implements AutoCloseable {
         return walDirectory(settings);
     }
 
-    /**
-     * @param settings of a node.
-     * @return where its snapshots are.
-     */
+    /** Returns the snapshot directory: {@code snapshot.dir}, or the default within the data directory. */
     public static Path snapshotDirectory(final NodeSettings settings) {
         return settings.configuration().directory(ConfigKeys.SNAPSHOT_DIR, settings.dataDirectory().resolve(SNAPSHOT_DIRECTORY));
     }
 
-    /** @return where the snapshots are. */
     public Path snapshotDirectory() {
         return snapshotDirectory(settings);
     }
 
-    /** @return why a node that {@link #needsSnapshot()} cannot start by itself, and the remedy. */
+    /** Returns an error message, with the remedy, for a node that {@link #needsSnapshot()} but has no peer to get one from. */
     public String describeGap() {
         return recovery.describeGap();
     }
@@ -211,10 +199,7 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * A state from a snapshot that was received, beside the one in use. Snapshotter.
-     *
-     * @param manifest of the store's.
-     * @return the state, with a machine of its own; nobody uses it yet.
+     * Restores a received snapshot from the store into a new state with its own state machine, alongside the state in use. Called by the Snapshotter.
      */
     public NodeState restore(final SnapshotManifest manifest) {
         final NodeState restored = new NodeState(load(manifest));
@@ -222,7 +207,7 @@ public final class NodeStorage implements AutoCloseable {
             return states.complete(restored);
         } catch (final RuntimeException ex) {
             try {
-                // A damaged snapshot that stayed would be taken for the one that is sent again, and the member would never recover.
+                // Set a damaged snapshot aside. Otherwise it would be mistaken for the copy that is sent again, and the member would never recover.
                 snapshots.setAsideDamaged(restored.tables().arena());
             } finally {
                 restored.close();
@@ -232,13 +217,14 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * A state to take the place of one with a damaged page. Snapshots that turn out damaged too are set aside. Snapshotter.
+     * Restores a replacement for a state that has a damaged page, setting aside any snapshots that prove to be damaged too. Called by the
+     * Snapshotter.
      *
-     * @param indexMax last entry that it may include.
-     * @return of the newest snapshot that can be restored; blank if there is none.
+     * @param indexMax the highest log index that the replacement may include.
+     * @return the state of the newest restorable snapshot, or an empty state if there is none.
      */
     public NodeState restoreAtMost(final long indexMax) {
-        // Each round sets a snapshot aside. The same one may come again, on top of a merged base in place of a damaged one.
+        // Each failed attempt sets a snapshot aside. The same snapshot may be tried again if a merged base replaces its damaged one.
         for (SnapshotManifest next = newestAtMost(indexMax); next != null; next = newestAtMost(indexMax)) {
             final NodeState restored = tryRestore(next);
             if (restored != null) {
@@ -272,10 +258,8 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * The pages of a snapshot of this member, beside those in use, to be changed. Snapshotter.
-     *
-     * @param manifest of the store's.
-     * @return the tables; whoever takes them closes their arena.
+     * Restores the tables of a local snapshot alongside the state in use, so that an incremental snapshot can be applied to them. The caller must
+     * close their arena. Called by the Snapshotter.
      */
     public Tables restorePages(final SnapshotManifest manifest) {
         return load(manifest).tables();
@@ -286,76 +270,72 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * A state of pages that were changed and published as a snapshot. Snapshotter.
+     * Creates a state with its own state machine from tables that an incremental snapshot was applied to. Called by the Snapshotter.
      *
-     * @param tables   frozen as they were published.
-     * @param manifest of what was published.
-     * @return the state, with a machine of its own; nobody uses it yet.
+     * @param tables must be frozen and already published as the snapshot {@code manifest}.
      */
     public NodeState completeState(final Tables tables, final SnapshotManifest manifest) {
         return states.complete(new NodeState(tables, manifest));
     }
 
     /**
-     * Another state is in use from now on. Applier, between two entries.
+     * Replaces the state in use. Called by the Applier between two entries.
      *
-     * @param next in use; closed with this storage.
-     * @return the one before, to be closed by the caller once nobody uses it but through views, which stay valid.
+     * @param next the new state, which is closed together with this storage.
+     * @return the previous state. The caller closes it once only read views still use it; those stay valid.
      */
     public NodeState adopt(final NodeState next) {
         return state.getAndSet(next);
     }
 
     /**
-     * A snapshot that ends behind the log is about to be published. Snapshotter.
-     *
-     * @param index last entry that it includes.
-     * @param term  of that entry.
+     * Durably writes the {@link InstallIntent} for a received snapshot with the given last entry, which may be ahead of the log. The Snapshotter
+     * calls this before it publishes the snapshot.
      */
     public void intendInstallation(final long index, final long term) {
         InstallIntent.write(storageIo, settings.dataDirectory(), new InstallIntent(index, term));
     }
 
-    /** The log continues the snapshot now, or the snapshot was not needed. Snapshotter. */
+    /**
+     * Removes the {@link InstallIntent} once the log continues the received snapshot, or the snapshot proved unnecessary. Called by the Snapshotter.
+     */
     public void installationDone() {
         InstallIntent.remove(storageIo, settings.dataDirectory());
     }
 
     /**
-     * @param view          of this node's state.
-     * @param includeSystem whether sessions count.
-     * @return its digest. Without sessions, the tables of a custom machine count byte by byte, as in a replay.
+     * Computes the digest of a read view of this node's state.
+     *
+     * @param includeSystem true to include sessions. If false, a custom state machine's tables are hashed byte by byte, as in a replay.
      */
     public long digest(final ReadView view, final boolean includeSystem) {
         return includeSystem || settings.isKeyValue() ? StateDigest.of(view, includeSystem) : StateDigest.ofBytes(view);
     }
 
-    /** @return name of the state machine. */
     public String machineName() {
         return settings.stateMachineName();
     }
 
-    /** @return way to the file system. */
     public StorageIo storageIo() {
         return storageIo;
     }
 
-    /** @return pages that {@code state.memory.max} and the heap admit to the state; its arena is larger. */
+    /** Returns the number of pages that the state may use, given {@code state.memory.max} and the heap size. The arena itself is larger. */
     public int admittedPages() {
         return StateFactory.admittedPages(configuration, state().tables().arena().pageSize(), Runtime.getRuntime().maxMemory());
     }
 
-    /** @return the state in use. Any thread. */
+    /** Returns the state in use. May be called from any thread. */
     public NodeState state() {
         return state.get();
     }
 
-    /** @return the cache of the state in use; null where {@code state.storage} is {@code file}. Any thread. */
+    /** Returns the page cache of the state in use, or null if {@code state.storage} is {@code file}. May be called from any thread. */
     public PageCache cache() {
         return state().cache();
     }
 
-    /** @return true where entries between the newest whole snapshot and the log are missing here: nothing can be applied before another snapshot. */
+    /** Returns true if entries are missing between the newest intact snapshot and the log. Nothing can be applied until a peer sends a snapshot. */
     public boolean needsSnapshot() {
         return recovery.needsSnapshot();
     }
@@ -369,9 +349,9 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * Log time of the last entry in the log, or of the snapshot when there is none behind it.
+     * Returns the timestamp of the last log entry, or that of the snapshot if no entry follows it.
      *
-     * @return milliseconds since the epoch; 0 for an empty log.
+     * @return milliseconds since the epoch, or 0 for an empty node.
      */
     public long lastTimestampMs() {
         if (log.lastIndex() > appliedIndex) {
@@ -384,69 +364,72 @@ public final class NodeStorage implements AutoCloseable {
         return state().timestampMs();
     }
 
-    /** @return log time of the first entry in the log, in milliseconds since the epoch; 0 where there is none that can be read. */
+    /** Returns the timestamp of the first log entry in milliseconds since the epoch, or 0 if it does not exist or cannot be read. */
     public long firstTimestampMs() {
         try (LogCursor first = log.newCursor()) {
             return log.lastIndex() >= log.firstIndex() && first.seek(log.firstIndex()) && first.next() ? first.timestampMs() : 0;
         }
     }
 
-    /** @return the log. */
     public WriteAheadLog log() {
         return log;
     }
 
-    /** @return what the members were when the cluster was founded. */
+    /** Returns the file that stores the cluster's first configuration. */
     public BootstrapFile founding() {
         return new BootstrapFile(storageIo, settings.dataDirectory());
     }
 
-    /** @return the snapshots. */
     public SnapshotStore snapshots() {
         return snapshots;
     }
 
-    /** @return what restoring found. */
+    /** Returns the report on which snapshot was restored at startup and what damage was found. */
     public RestoreReport restoreReport() {
         return recovery.report();
     }
 
-    /** @return stands before the first entry to be applied. */
+    /** Returns the Applier's log cursor, initially positioned before the first entry to apply. */
     public LogCursor applierCursor() {
         return applierCursor;
     }
 
-    /** @return last entry the restored state includes. */
+    /** Returns the last log index included in the state that was restored at startup. */
     public long appliedIndex() {
         return appliedIndex;
     }
 
-    /** @return last entry that is known to be committed: what a snapshot includes is, and so is what was released from the log. */
+    /**
+     * Returns the highest index known to be committed at startup. Entries that are in a snapshot or were compacted from the log must be committed.
+     */
     public long committedFloor() {
         return Math.max(appliedIndex, log.firstIndex() - 1);
     }
 
-    /** @return whether the other members must prove who they are. */
+    /** Returns the marker file that records whether peers must authenticate their messages with a MAC. */
     public AuthRequiredMarker proofMark() {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "proof");
     }
 
-    /** @return whether this member required TLS at its last start. */
+    /** Returns the marker file that records whether this member required TLS at its last start. */
     public AuthRequiredMarker tlsMark() {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls");
     }
 
-    /** @param line for whoever started the node, among the {@link #warnings}. */
+    /** Adds a line to the startup {@link #warnings}. */
     public void warn(final String line) {
         recovery.warn(line);
     }
 
-    /** @return findings about snapshots that were skipped, one line each. */
+    /** Returns the warnings from opening the storage, such as damaged snapshots that were skipped, one line each. */
     public List<String> warnings() {
         return recovery.warnings();
     }
 
-    /** Closes everything in reverse order; the log forces and raises its floor. The first error is thrown, after all were tried. */
+    /**
+     * Closes all resources in reverse order of opening. The log is fsynced and records its durable index. If several fail, the first error is thrown
+     * after all have been tried.
+     */
     @Override
     public void close() {
         CloseHelper.closeAll(open);

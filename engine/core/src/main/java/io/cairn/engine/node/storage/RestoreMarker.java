@@ -7,33 +7,29 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 
 /**
- * An empty file in a directory that a restore is filling. It is durable before the restore writes anything else there, and is removed after
- * everything else is durable. No node opens a marked data directory, so a repeated restore may delete what it finds in one.
+ * An empty file that marks a directory while a restore is filling it. It is made durable before the restore writes anything else there, and is
+ * removed after everything else is durable. No node opens a marked data directory, so a repeated restore may safely delete its contents.
  */
 public final class RestoreMarker {
-    /** The leading dot lets the file stay in the log's directory while the log is created. */
+    /** The marker's file name. The leading dot allows it to stay in the log's directory while a new log is created there. */
     public static final String FILE_NAME = ".restoring";
 
     private RestoreMarker() {
     }
 
-    /**
-     * @param io  file system.
-     * @param dir data directory; it need not exist.
-     * @throws EngineException if a restore into it has not finished.
-     */
+    /** @throws EngineException if a restore into the directory has not finished. A directory that does not exist passes. */
     public static void check(final StorageIo io, final Path dir) {
         if (exists(io, dir)) {
             throw new EngineException(dir + ": a restore into this directory has not finished; run the restore again");
         }
     }
 
-    /** @return whether the directory is marked. */
+    /** Returns true if the directory contains a restore marker. */
     public static boolean exists(final StorageIo io, final Path dir) {
         return io.exists(dir.resolve(FILE_NAME));
     }
 
-    /** Marks the directory, durably. */
+    /** Creates the marker and fsyncs the directory. */
     public static void create(final StorageIo io, final Path dir) {
         if (!exists(io, dir)) {
             io.open(dir.resolve(FILE_NAME), OpenMode.CREATE_NEW).close();
@@ -41,7 +37,7 @@ public final class RestoreMarker {
         io.forceDirectory(dir);
     }
 
-    /** Removes the mark, durably. */
+    /** Deletes the marker and fsyncs the directory. */
     public static void remove(final StorageIo io, final Path dir) {
         io.delete(dir.resolve(FILE_NAME));
         io.forceDirectory(dir);

@@ -2,42 +2,39 @@ package io.cairn.engine.node.storage;
 
 import io.cairn.snapshot.plan.Reason;
 
-/**
- * What the simulator changes and observes inside a node. Every other node has {@link #NONE}.
- */
+/** Hooks through which the simulator adjusts and observes a node. Nodes outside the simulator use {@link #NONE}. */
 public interface SimulationHooks {
-    /** Changes nothing. */
+    /** The hooks used in production, which have no effect. */
     SimulationHooks NONE = new SimulationHooks() {
     };
 
     /**
-     * Lets a state of kilobytes reach the code that needs megabytes.
+     * Scales a threshold down, so that a simulated state of kilobytes reaches code that normally needs megabytes.
      *
-     * @param threshold a size in bytes, or the time that so much work takes.
-     * @return the threshold to use; 0 only for 0.
+     * @param threshold a size in bytes, or the time that processing that much data takes.
+     * @return the threshold to use, which is 0 only if the argument is 0.
      */
     default long scaled(final long threshold) {
         return threshold;
     }
 
     /**
-     * @param count of entries that may be appended and not yet applied, a power of two.
-     * @return the bound to use, a power of two. Every start allocates memory in proportion to it.
+     * Returns the limit to use for entries that are appended but not yet applied, given the default {@code count}. Both are powers of two. Each start
+     * allocates memory in proportion to the limit.
      */
     default int pendingCommandsMax(final int count) {
         return count;
     }
 
     /**
-     * @param agent numbered as in {@code EngineContext.handDriven}.
-     * @return true while that agent gets no turns, as if a system call did not return.
+     * Returns true while an agent must get no turns, which simulates a hung system call. Agents are numbered as in {@code EngineContext.handDriven}.
      */
     default boolean isBlocked(final int agent) {
         return false;
     }
 
-    /** @param reason for a snapshot that begins now. */
+    /** Called when a snapshot starts, with the reason that triggered it. */
     default void onSnapshotBegun(final Reason reason) {
-        // Only the simulator counts triggers.
+        // Only the simulator counts snapshot triggers.
     }
 }

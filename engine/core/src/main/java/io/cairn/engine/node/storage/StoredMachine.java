@@ -13,14 +13,15 @@ import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
 
-/** Finds out which state machine a data directory is for, and lets tools open the directory without that machine's class. */
+/** Determines which state machine a data directory belongs to, and lets tools open the directory without that state machine's class. */
 public final class StoredMachine {
     private StoredMachine() {
     }
 
     /**
-     * @param snapshots directory; a restored data directory names its machine only there until it is first opened.
-     * @return the machine's name; null for a new directory.
+     * Returns the name of a data directory's state machine, or null for a new directory.
+     *
+     * @param snapshots the snapshot directory. Until a restored data directory is first opened, only its snapshots record the name.
      */
     public static String nameOf(final StorageIo storageIo, final Path dataDirectory, final Path snapshots) {
         final String claimed = MachineIdentity.nameOf(storageIo, dataDirectory);
@@ -32,13 +33,13 @@ public final class StoredMachine {
             try {
                 return verifier.manifest(snapshots, name).machineName();
             } catch (final SnapshotException ex) {
-                // Opening the directory reports the damage, and another snapshot has the same name.
+                // Try the next snapshot, which records the same state machine. Opening the directory will report the damage.
             }
         }
         return null;
     }
 
-    /** @return a machine for opening storage whose entries are not applied and of which no snapshot is taken. */
+    /** Returns a stub state machine, for tools that open storage without applying entries or taking snapshots. */
     public static StateMachine placeholder() {
         return new Placeholder();
     }
@@ -46,7 +47,7 @@ public final class StoredMachine {
     private static final class Placeholder implements StateMachine {
         @Override
         public void open(final StateMachineContext context) {
-            // The tables are not used.
+            // The placeholder uses no tables.
         }
 
         @Override
@@ -56,7 +57,7 @@ public final class StoredMachine {
 
         @Override
         public void restore(final SnapshotSource source) {
-            // The machine's files are not used.
+            // The placeholder ignores the real state machine's snapshot files.
         }
 
         @Override
