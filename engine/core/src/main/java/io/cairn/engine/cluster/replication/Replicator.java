@@ -229,8 +229,8 @@ public final class Replicator implements Transport.Receiver {
     }
 
     /**
-     * Returns false if a message's entries must wait for the {@link ClockKeeper}, in which case the message is delivered again. Only entries that
-     * reach the leader's commit index can be delayed.
+     * Returns false if a message must be delivered again because the {@link ClockKeeper} has a write pending. An obsolete clock offset must be erased
+     * from disk before any entry is appended, and the current one persisted before the log reaches the leader's commit index.
      */
     private boolean isTimeKept(final Message message, final RecordRun records) {
         final boolean isForgotten = clockKeeper.isForgotten(nowNs);
