@@ -5,13 +5,13 @@ import java.util.Arrays;
 import java.util.regex.Pattern;
 
 /**
- * HOST:PORT, as people write it, as Aeron reads it, and as bytes. An address of IPv6 has colons of its own and stands in brackets.
+ * Parses and formats HOST:PORT endpoints. An IPv6 address is written in brackets.
  *
- * <p>Bytes that are not UTF-8 would be longer when they are said again, and so be refused by whoever hears them next: in a configuration entry that
- * would be every member of the cluster.
+ * <p>Decoding rejects invalid UTF-8. Such bytes would grow when encoded again and could exceed {@link #LENGTH_MAX}; in a configuration entry, every
+ * member of the cluster would then reject the endpoint.
  */
 public final class Endpoints {
-    /** Longest one in bytes. */
+    /** Maximum length of an encoded endpoint, in bytes. */
     public static final int LENGTH_MAX = 260;
 
     private static final int PORT_MAX = 65_535;
@@ -20,36 +20,23 @@ public final class Endpoints {
     private Endpoints() {
     }
 
-    /**
-     * @param bytes that hold it, and nothing else.
-     * @return the text; null where the bytes are none that an endpoint is written as.
-     */
+    /** Decodes an endpoint. Returns null if the bytes are too long or are not valid UTF-8. */
     public static String decode(final byte[] bytes) {
         final String text = new String(bytes, StandardCharsets.UTF_8);
         return bytes.length <= LENGTH_MAX && Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8)) ? text : null;
     }
 
-    /**
-     * @param host a name, or an address with or without brackets.
-     * @param port of it.
-     * @return HOST:PORT, with brackets where they are needed.
-     */
+    /** Formats HOST:PORT, adding brackets to an IPv6 address that has none. */
     public static String of(final String host, final int port) {
         return (host.indexOf(':') < 0 || host.startsWith("[") ? host : "[" + host + "]") + ":" + port;
     }
 
-    /**
-     * @param endpoint HOST:PORT.
-     * @return the host, with its brackets; empty where there is none.
-     */
+    /** Returns the host of HOST:PORT, including any brackets, or an empty string if there is no host. */
     public static String host(final String endpoint) {
         return endpoint.substring(0, Math.max(0, endpoint.lastIndexOf(':')));
     }
 
-    /**
-     * @param endpoint HOST:PORT.
-     * @return the port; −1 where this is no endpoint, which an address of IPv6 without brackets is not either.
-     */
+    /** Returns the port of HOST:PORT, or -1 if the endpoint is malformed. An IPv6 address without brackets counts as malformed. */
     public static int port(final String endpoint) {
         final String host = host(endpoint);
         if (host.isEmpty() || host.indexOf(':') >= 0 && !(host.startsWith("[") && host.endsWith("]"))) {
@@ -63,20 +50,14 @@ public final class Endpoints {
         }
     }
 
-    /**
-     * @param endpoint that was refused.
-     * @return what to add to the reason for a person: how an address of IPv6 is written, where this may be one.
-     */
+    /** Returns a suffix for the error message about a rejected endpoint: advice to add brackets if it looks like an IPv6 address, else empty. */
     public static String hint(final String endpoint) {
         final String host = host(endpoint);
         return host.indexOf(':') < 0 || host.startsWith("[") ? "" : "; put an IPv6 address in brackets: [" + host + "]" +
             endpoint.substring(host.length());
     }
 
-    /**
-     * @param host as {@link #host} gives it.
-     * @return true for an address, which no name server is asked for.
-     */
+    /** Returns true if the host is a literal IP address, which needs no DNS lookup. */
     public static boolean isAddress(final String host) {
         return host.startsWith("[") || IPV4.matcher(host).matches();
     }

@@ -1,4 +1,2 @@
-/**
- * Addresses. The packages below hold the media driver, the transport between members, and authentication.
- */
+/** Endpoint parsing. The subpackages hold the media driver, the transport between members, authentication and TLS. */
 package io.cairn.engine.net;

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Proves that who asks for a stream knows the secret, before the stream gets any memory. The pass follows the request in its datagram, where a
- * receiver that knows no passes does not look:
+ * Proves that a peer knows the shared secret before the driver allocates memory for its stream. The token is appended to Aeron's setup frame in the
+ * same datagram, so a receiver without token support ignores it:
  *
  * <pre>
  *             0      8        16     32
@@ -21,18 +21,18 @@ import java.util.concurrent.TimeUnit;
  * </pre>
  *
  * <ul>
- * <li><b>ticket</b>: what the receiver told this socket a moment ago, or 0. It is a hash of the sender's address and port and of the time, with a key
- * that only this run of the receiver has, so nothing is remembered of who got one (as the cookie of DTLS, RFC 6347, 4.2.1). A recorded pass is of
- * no use from another socket, at another port, or {@link #PERIOD_NS two periods} later.
- * <li><b>code</b>: the first 16 bytes of the HMAC-SHA256 of all before it, with a key that comes of the secret.
+ * <li><b>ticket</b>: the value that the receiver recently sent to this socket, or 0. It is a hash of the sender's address, its port and the time,
+ * under a random key that is drawn for each receiving port at startup. The receiver therefore keeps no state for a ticket (like the DTLS cookie, RFC
+ * 6347, 4.2.1). A recorded token cannot be replayed from another socket, to another port, or {@link #PERIOD_NS two periods} later.
+ * <li><b>code</b>: the first 16 bytes of the HMAC-SHA256 of all preceding bytes, under a key derived from the secret.
  * </ul>
  *
- * <p>Owner: one thread.
+ * <p>Not thread-safe.
  */
 public final class AdmissionToken {
-    /** What keys of passes are derived for. */
+    /** The label with which token keys are derived from the shared secret. */
     public static final String PURPOSE = "cairn streams 1";
-    /** Bytes of a pass. */
+    /** Length of a token, in bytes. */
     public static final int LENGTH = 32;
 
     private static final int TICKET_OFFSET = 8;
@@ -46,8 +46,8 @@ public final class AdmissionToken {
     private final UnsafeBuffer numbers = new UnsafeBuffer(new byte[2 * Long.BYTES]);
 
     /**
-     * @param secrets       keys that come of the cluster's secret: the own one, then those that are taken of others as well.
-     * @param requestLength bytes before the pass.
+     * @param secrets keys derived from the cluster's secrets: first this process's own, then the others that it accepts.
+     * @param requestLength the length of the request that precedes the token, in bytes.
      */
     public AdmissionToken(final List<byte[]> secrets, final int requestLength) {
         keys = secrets.stream().map(secret -> new MacKey(0, secret)).toList();
@@ -57,7 +57,7 @@ public final class AdmissionToken {
         ticketKey = new MacKey(0, drawn);
     }
 
-    /** Sender: puts a pass behind the request that a datagram begins with. */
+    /** On the sender, appends a token to the request at the start of the datagram. */
     public void write(final MutableDirectBuffer datagram, final long ticket) {
         datagram.putLong(requestLength, AuthHeader.PASS);
         datagram.putLong(requestLength + TICKET_OFFSET, ticket);
@@ -66,7 +66,7 @@ public final class AdmissionToken {
         datagram.putLong(requestLength + CODE_OFFSET + Long.BYTES, hash.word(1));
     }
 
-    /** Receiver: whether a datagram has a pass that was made with the secret, whenever that was. */
+    /** On the receiver, returns true if the datagram has a token whose MAC matches an accepted secret. Does not check the token's age. */
     public boolean isGenuine(final DirectBuffer datagram, final int length) {
         if (length != requestLength + LENGTH || datagram.getLong(requestLength) != AuthHeader.PASS) {
             return false;
@@ -80,13 +80,13 @@ public final class AdmissionToken {
         return isGenuine;
     }
 
-    /** Receiver: whether the ticket of a genuine pass was given to this sender, and not long ago. */
+    /** On the receiver, returns true if the token's ticket was issued to this sender in the current or the previous period. */
     public boolean isFresh(final DirectBuffer datagram, final InetSocketAddress sender, final long nowNs) {
         final long ticket = datagram.getLong(requestLength + TICKET_OFFSET);
         return ticket == ticket(sender, nowNs) || ticket == ticket(sender, nowNs - PERIOD_NS);
     }
 
-    /** Receiver: what a sender is to put into its passes now. */
+    /** On the receiver, computes the ticket that this sender must put in its tokens during the current period. */
     public long ticket(final InetSocketAddress sender, final long nowNs) {
         numbers.putLong(0, Math.floorDiv(nowNs, PERIOD_NS));
         numbers.putLong(Long.BYTES, sender.getPort());

@@ -7,10 +7,14 @@ import io.aeron.protocol.SetupFlyweight;
 import java.net.InetSocketAddress;
 
 /**
- * A stream that the driver has memory for. Owner: the driver's receiver; {@link #prove} by any thread.
+ * An incoming stream for which the driver was allowed to allocate term buffers. Owned by the driver's receiver thread; any thread may call
+ * {@link #prove} and {@link #release}.
  */
 final class AdmittedStream {
-    /** After its last datagram the driver waits for a stream, then lets it linger as long; a third time covers what clears it away. */
+    /**
+     * Time from a stream's last datagram until its memory is certainly free: one liveness timeout for the image to become inactive, one for it to
+     * linger, and one as a margin for the cleanup.
+     */
     static final long GONE_NS = 3 * Configuration.imageLivenessTimeoutNs();
 
     private final int sessionId;
@@ -55,7 +59,7 @@ final class AdmittedStream {
         return streamId == stream && sender.equals(socket);
     }
 
-    /** Its sender knows the secret. */
+    /** Marks the stream's sender as authenticated. */
     void prove() {
         if (!isProven) {
             isProven = true;
@@ -66,17 +70,17 @@ final class AdmittedStream {
         return isProven;
     }
 
-    /** The driver hears nothing more of it, and so lets it go. */
+    /** Drops all further datagrams of the stream unless it is authenticated, so that the driver times it out. */
     void dismiss() {
         isDismissed = true;
     }
 
-    /** Any thread: the driver has released its memory before the timeout, because the sender ended the stream. */
+    /** Records that the driver freed the stream's memory before the timeout, because the sender ended the stream. Any thread may call this. */
     void release() {
         isReleased = true;
     }
 
-    /** Its memory is free again. Once true it stays so, since nothing of it is heard any more. */
+    /** Returns true if the stream's memory is free again. The result then stays true, because its datagrams no longer reach the driver. */
     boolean isGone(final long nowNs) {
         return isReleased || nowNs - heardNs > GONE_NS;
     }
@@ -89,13 +93,13 @@ final class AdmittedStream {
         checker.takeBack();
     }
 
-    /** The driver gets a datagram of it. */
+    /** Records that a datagram of this stream was passed to the driver. */
     void onHeard(final long nowNs) {
         heardNs = nowNs;
         isAsked = false;
     }
 
-    /** A stranger is asked once for each datagram of its own. */
+    /** Returns true if the driver may send a NAK. An unauthenticated peer gets at most one NAK for each datagram that it sends. */
     boolean mayAskAgain() {
         final boolean may = isProven || !isAsked;
         isAsked = true;

@@ -1,17 +1,17 @@
 package io.cairn.engine.net.auth;
 
 /**
- * The first eight bytes of what this package says, which have the shape of every header between members: block length, template, schema, version. A
- * program that does not know these templates drops their messages as those of a version that it does not speak.
+ * The first eight bytes of each authentication message. They have the layout of every header between members: block length, template, schema and
+ * version. A release that does not know these templates drops the messages as an unsupported version.
  */
 final class AuthHeader {
-    /** A sealed message. */
+    /** Header of a message that carries a MAC. */
     static final long SEAL = word(48, 3);
-    /** One member asks another for what it needs to seal messages to it. */
+    /** Header of a handshake request, by which a member asks a peer for a session key. */
     static final long ASK = word(16, 4);
-    /** The answer. */
+    /** Header of a handshake response. */
     static final long ANSWER = word(16, 5);
-    /** What follows the request for a stream. */
+    /** Header of an admission token, which follows Aeron's setup frame. */
     static final long PASS = word(24, 6);
 
     private static final int SCHEMA = 200;

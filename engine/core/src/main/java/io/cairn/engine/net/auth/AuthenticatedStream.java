@@ -5,8 +5,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * Seals the messages of one stream to other members, and judges those of others. The seal stands before the message, little-endian; every number in
- * it, and the message behind it, are covered by its code:
+ * Adds MACs to the outgoing messages of one stream between members, and verifies the incoming ones. A little-endian MAC header (the "seal") precedes
+ * each message:
  *
  * <pre>
  *   0       8      9    10       11  12       16        24        32       40     56
@@ -16,18 +16,18 @@ import org.agrona.MutableDirectBuffer;
  * </pre>
  *
  * <ul>
- * <li><b>code</b>: the first 16 bytes of the HMAC-SHA256 of everything else, with the key of the session, which is one for each direction between two
- * members.
- * <li><b>counter</b>: grows with every message of the stream in its session. What is not above the last one that was taken is a repetition, or was
- * overtaken when a link was made anew; either counts as lost.
- * <li><b>begins</b>: zero, or for a message that may take several fragments the first 8 bytes of the HMAC of what stands before it. The first
- * fragment proves by that that it is worth memory to put the message together in: a stranger gets none.
+ * <li><b>code</b>: the first 16 bytes of the HMAC-SHA256 of the other header fields and the message, under the session key. Two members have one
+ * session for each direction.
+ * <li><b>counter</b>: increases with every message of this stream and session. A message whose counter is not above the last accepted one is a
+ * replay, or was reordered by a reconnect. It is dropped like a lost message.
+ * <li><b>begins</b>: zero or, if the message may be fragmented, the first 8 bytes of the HMAC of the preceding fields. This authenticates the first
+ * fragment, so an unauthenticated peer cannot make the receiver allocate a reassembly buffer.
  * </ul>
  *
- * <p>Owner: the thread that sends and receives on that stream.
+ * <p>Owned by the thread that sends and receives on the stream.
  */
 public final class AuthenticatedStream {
-    /** What a seal takes before each message: a multiple of eight, so that records stay aligned. */
+    /** Length of the MAC header before each message. It is a multiple of eight, so that log records stay aligned. */
     public static final int SEAL_LENGTH = 56;
 
     private static final int FROM_OFFSET = 8;
@@ -38,7 +38,7 @@ public final class AuthenticatedStream {
     private static final int COUNTER_OFFSET = 24;
     private static final int BEGINS_OFFSET = 32;
     private static final int CODE_OFFSET = 40;
-    /** Aeron carries none that is longer. */
+    /** Aeron's maximum message length. */
     private static final int MESSAGE_BYTES_MAX = 16 << 20;
     private static final int NONE = -1;
 
@@ -48,10 +48,10 @@ public final class AuthenticatedStream {
     private final KeyedHash hash = new KeyedHash();
     private final MacKey[] sealing = new MacKey[Membership.MEMBERS_MAX];
     private final long[] sealed = new long[Membership.MEMBERS_MAX];
-    /** Two for each member, and the last counter that was taken with each. */
+    /** The current and previous receive key of each member. {@code taken} holds the last counter accepted under each key. */
     private final MacKey[] checking = new MacKey[2 * Membership.MEMBERS_MAX];
     private final long[] taken = new long[2 * Membership.MEMBERS_MAX];
-    /** Where a message lies that was found good, and is given again because it could not be taken. */
+    /** For each member, the image and position of a verified message that Aeron will redeliver because the handler could not accept it. */
     private final Object[] heldIn = new Object[Membership.MEMBERS_MAX];
     private final long[] heldAt = new long[Membership.MEMBERS_MAX];
     private int judgedFrom;
@@ -66,10 +66,8 @@ public final class AuthenticatedStream {
     }
 
     /**
-     * To be asked before each message that is sealed: the key may have changed.
-     *
-     * @param to a member.
-     * @return false while no key was agreed on with it: then nothing can be sealed.
+     * Loads the current send key for a member, and returns false if none has been agreed yet. Call this before every {@code seal}, because the key
+     * may have changed.
      */
     public boolean isKeyed(final int to) {
         final MacKey key = keys.own(to);
@@ -81,12 +79,10 @@ public final class AuthenticatedStream {
     }
 
     /**
-     * Seal a message that fits a fragment.
+     * Writes the MAC header for a message that fits in one fragment. {@link #isKeyed} must have returned true for the recipient.
      *
-     * @param to     member that it is for; keyed.
-     * @param buffer that holds it, {@link #SEAL_LENGTH} bytes behind the offset.
-     * @param offset of the seal.
-     * @param length of the message.
+     * @param offset where the header goes; the message starts {@link #SEAL_LENGTH} bytes later.
+     * @param length the length of the message without the header.
      */
     public void seal(final int to, final MutableDirectBuffer buffer, final int offset, final int length) {
         final MacKey key = begin(to, buffer, offset, length);
@@ -96,15 +92,11 @@ public final class AuthenticatedStream {
     }
 
     /**
-     * Seal a message in two parts, of any length.
+     * Writes the MAC header for a message of any length that is given in two parts. {@link #isKeyed} must have returned true for the recipient.
      *
-     * @param to         member that it is for; keyed.
-     * @param buffer     that holds the first part, {@link #SEAL_LENGTH} bytes behind the offset.
-     * @param offset     of the seal.
-     * @param length     of the first part.
-     * @param rest       that holds the second part.
-     * @param restOffset of it.
-     * @param restLength of it.
+     * @param offset where the header goes; the first part starts {@link #SEAL_LENGTH} bytes later.
+     * @param length the length of the first part.
+     * @param rest the buffer that holds the second part.
      */
     public void seal(
         final int to,
@@ -120,7 +112,7 @@ public final class AuthenticatedStream {
         putCode(buffer, offset);
     }
 
-    /** A counter that is spent on a message which is not sent leaves a gap, and gaps do no harm. */
+    /** Writes the header's plain fields and advances the counter. If the message is then not sent, receivers tolerate the gap in the counters. */
     private MacKey begin(final int to, final MutableDirectBuffer buffer, final int offset, final int length) {
         final MacKey key = sealing[to];
         sealed[to]++;
@@ -139,17 +131,12 @@ public final class AuthenticatedStream {
         buffer.putLong(offset + CODE_OFFSET + Long.BYTES, hash.word(1));
     }
 
-    /**
-     * @param buffer that holds a message, or the first fragment of one.
-     * @param offset of it.
-     * @param length of it.
-     * @return whether it says that it is sealed.
-     */
+    /** Returns true if a message, or its first fragment, starts with a MAC header. Does not verify the MAC. */
     public static boolean isSealed(final DirectBuffer buffer, final int offset, final int length) {
         return length >= SEAL_LENGTH && buffer.getLong(offset) == AuthHeader.SEAL;
     }
 
-    /** @return member that says it sent this; any number up to 255. */
+    /** Returns the sender id in the header, which is unverified and may be anything from 0 to 255. */
     static int from(final DirectBuffer buffer, final int offset) {
         return buffer.getByte(offset + FROM_OFFSET) & 0xFF;
     }
@@ -158,7 +145,7 @@ public final class AuthenticatedStream {
         return buffer.getLong(offset + SESSION_OFFSET);
     }
 
-    /** @return whether another member may have sent this to this one, on this stream. */
+    /** Returns true if the header names another member as sender, this member as recipient, this stream, and a valid length. */
     boolean isAddressed(final DirectBuffer buffer, final int offset) {
         final int from = from(buffer, offset);
         final int length = buffer.getInt(offset + LENGTH_OFFSET);
@@ -166,12 +153,15 @@ public final class AuthenticatedStream {
             buffer.getShort(offset + STREAM_OFFSET) == streamId && length >= 0 && length <= MESSAGE_BYTES_MAX;
     }
 
-    /** @return whether its session is one that was heard before. For messages that {@link #isAddressed}. */
+    /** Returns true if there is a receive key for the message's session. The message must have passed {@link #isAddressed}. */
     boolean isSessionKnown(final DirectBuffer buffer, final int offset) {
         return slotOf(from(buffer, offset), session(buffer, offset)) != NONE;
     }
 
-    /** The slot of a key that is not in force any more goes to the one that took its place: with two in force, and two slots, there is always one. */
+    /**
+     * Returns the slot of the session's key, or {@code NONE} if the session is unknown. A new key takes the slot of the retired one. A member has two
+     * slots and at most two valid keys, so a slot is always available.
+     */
     private int slotOf(final int from, final long session) {
         final MacKeys.Heard heard = keys.heard(from);
         final MacKey key = heard == null ? null : heard.numbered(session);
@@ -189,12 +179,9 @@ public final class AuthenticatedStream {
     }
 
     /**
-     * Judge the first of several fragments: only for a good one the others are worth being kept.
+     * Verifies the first fragment of a fragmented message, before memory is spent on reassembly.
      *
-     * @param buffer that holds it.
-     * @param offset of the seal.
-     * @param length of the fragment.
-     * @return true when a member of this cluster begins a message with it that was not heard before.
+     * @return true if the header is authentic and is not a replay.
      */
     public boolean begins(final DirectBuffer buffer, final int offset, final int length) {
         if (isSealed(buffer, offset, length) && isAddressed(buffer, offset)) {
@@ -207,16 +194,12 @@ public final class AuthenticatedStream {
     }
 
     /**
-     * Judge a message.
+     * Verifies a complete message.
      *
-     * @param buffer   that holds it.
-     * @param offset   of the seal.
-     * @param length   of seal and message.
-     * @param image    it came by, and
-     * @param position its place there, by which one is known that is given again; null where none ever is.
-     * @return true when another member sealed it for this one and this stream, and nothing later of it was taken: then it is to be {@link #take
-     *     taken}
-     *     or {@link #hold held}.
+     * @param length the length of the MAC header and the message together.
+     * @param image the source image, which with {@code position} identifies a redelivered message; null if messages are never redelivered.
+     * @return true if the message is authentic, is addressed to this member and stream, and is not a replay. The caller must then call {@link #take}
+     *     or {@link #hold}.
      */
     public boolean isGood(final DirectBuffer buffer, final int offset, final int length, final Object image, final long position) {
         if (!isSealed(buffer, offset, length) || !isAddressed(buffer, offset) || buffer.getInt(offset + LENGTH_OFFSET) != length - SEAL_LENGTH) {
@@ -225,7 +208,7 @@ public final class AuthenticatedStream {
         final int from = from(buffer, offset);
         final int slot = slotOf(from, session(buffer, offset));
         final long counter = buffer.getLong(offset + COUNTER_OFFSET);
-        // What is repeated costs no hash.
+        // Reject replays before paying for the hash.
         if (slot == NONE || counter <= taken[slot]) {
             return refuse();
         }
@@ -244,7 +227,7 @@ public final class AuthenticatedStream {
         return false;
     }
 
-    /** Both are compared to their end, so that the time tells nothing. */
+    /** Verifies the MAC of a complete message. The comparison takes constant time, to prevent timing attacks. */
     boolean isCodeOf(final MacKey key, final DirectBuffer buffer, final int offset, final int length) {
         hash.begin(key).add(buffer, offset, CODE_OFFSET).add(buffer, offset + SEAL_LENGTH, length - SEAL_LENGTH).end();
         return (buffer.getLong(offset + CODE_OFFSET) ^ hash.word(0) | buffer.getLong(offset + CODE_OFFSET + Long.BYTES) ^ hash.word(1)) == 0;
@@ -254,24 +237,19 @@ public final class AuthenticatedStream {
         return buffer.getLong(offset + BEGINS_OFFSET) == hash.begin(key).add(buffer, offset, BEGINS_OFFSET).end().word(0);
     }
 
-    /** The message that was judged last is taken: neither it nor one before it is good again. */
+    /** Accepts the message that was just verified. From now on, its counter and all lower ones are rejected as replays. */
     public void take() {
         taken[judgedSlot] = judgedCounter;
         heldIn[judgedFrom] = null;
     }
 
-    /**
-     * The message that was judged last will be given again, from the same place, where nobody can change it: it need not be hashed once more.
-     *
-     * @param image    it came by.
-     * @param position its place there.
-     */
+    /** Records that Aeron will redeliver the message that was just verified. It cannot change in its term buffer, so it is not hashed again. */
     public void hold(final Object image, final long position) {
         heldIn[judgedFrom] = image;
         heldAt[judgedFrom] = position;
     }
 
-    /** @return messages that were dropped because no member of this cluster sealed them, or because they were not new. */
+    /** Returns the number of messages dropped as unauthenticated or replayed. */
     public long refusedCount() {
         return refusedCount;
     }

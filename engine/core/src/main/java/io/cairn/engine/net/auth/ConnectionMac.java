@@ -24,7 +24,7 @@ import java.util.List;
  * <p>Owner: one thread.
  */
 public final class ConnectionMac {
-    /** Bytes of a MAC. */
+    /** Length of a MAC, in bytes. */
     public static final int LENGTH = 16;
 
     private static final String PURPOSE = "cairn client messages 1";
@@ -40,12 +40,10 @@ public final class ConnectionMac {
     private long receivedCount;
 
     /**
-     * @param secret       one of {@link #keysOf}.
-     * @param isClient     which end this is.
-     * @param connectionId drawn by the client.
-     * @param flags        of its request for the connection.
-     * @param hello        the client's nonce.
-     * @param challenge    the member's nonce.
+     * @param secret one of the keys from {@link #keysOf}.
+     * @param flags the flags in the client's connect request.
+     * @param hello the client's nonce.
+     * @param challenge the member's nonce.
      */
     public ConnectionMac(
         final byte[] secret, final boolean isClient, final long connectionId, final int flags, final byte[] hello, final byte[] challenge) {
@@ -61,44 +59,39 @@ public final class ConnectionMac {
     }
 
     /**
-     * @param authenticator or null.
-     * @return a key for the own secret, then one for each other that is accepted; none unless it is a {@link SharedSecret}.
+     * Derives one key from each secret: first this process's own, then the others that it accepts. Returns an empty list if the authenticator is null
+     * or is not a {@link SharedSecret}.
      */
     public static List<byte[]> keysOf(final Authenticator authenticator) {
         return authenticator instanceof SharedSecret secret ? secret.keysFor(PURPOSE) : List.of();
     }
 
-    /**
-     * @param nonce of a {@link SharedSecret}, of which 24 bytes stay random.
-     * @return the same array, marked.
-     */
+    /** Marks a {@link SharedSecret} nonce in place to announce support for MACs, and returns it. 24 of its bytes stay random. */
     public static byte[] mark(final byte[] nonce) {
         System.arraycopy(MARK, 0, nonce, 0, MARK.length);
         return nonce;
     }
 
-    /** @return whether the side that drew the nonce supports MACs. */
+    /** Returns true if the side that generated the nonce supports MACs. */
     public static boolean isMarked(final byte[] nonce) {
         return nonce.length > MARK.length && Arrays.equals(nonce, 0, MARK.length, MARK, 0, MARK.length);
     }
 
-    /** Writes the MAC of the next message after its header. It stays the next one until {@link #onSent}. */
+    /**
+     * Writes the MAC of the next message after its header. The sequence number advances only in {@link #onSent}, so a failed offer can be retried.
+     */
     public void sign(final MutableDirectBuffer header, final int headerLength, final DirectBuffer body, final int offset, final int length) {
         begin(sendKey, sentCount).add(header, 0, headerLength).add(body, offset, length).end();
         header.putLong(headerLength, hash.word(0));
         header.putLong(headerLength + Long.BYTES, hash.word(1));
     }
 
-    /** The message that was signed last has been sent. */
+    /** Advances the send sequence number, after the signed message has been sent. */
     public void onSent() {
         sentCount++;
     }
 
-    /**
-     * Checks the next message, laid out as header, MAC and body, and counts it if it is authentic.
-     *
-     * @return false if it is not.
-     */
+    /** Verifies the next message, laid out as header, MAC and body. If it is authentic, advances the receive sequence number and returns true. */
     public boolean verify(final DirectBuffer buffer, final int offset, final int headerLength, final int length) {
         final int macOffset = offset + headerLength;
         begin(receiveKey, receivedCount).add(buffer, offset, headerLength).add(buffer, macOffset + LENGTH, length - headerLength - LENGTH).end();

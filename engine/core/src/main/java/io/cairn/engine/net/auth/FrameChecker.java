@@ -14,12 +14,13 @@ import static io.aeron.logbuffer.FrameDescriptor.FRAME_ALIGNMENT;
 import static io.aeron.protocol.DataHeaderFlyweight.HEADER_LENGTH;
 
 /**
- * Judges the frames of a stranger's stream. The driver copies a datagram into a term wherever it says, and from then on driver and reader follow
- * the lengths in it: one that leads out of the term makes every later cycle of the driver fail. So a datagram must consist of whole frames, and begin
- * where the one before ended; of two that overlap, the payload of one would be read as a header. A sender repeats what was lost from the gap on,
- * which is in that order.
+ * Validates the Aeron frames of an unauthenticated stream. The driver copies a datagram to the term offset that the datagram names, and the driver
+ * and the subscriber then trust its frame lengths. A length that points outside the term makes every later duty cycle of the driver fail.
  *
- * <p>Owner: the driver's receiver.
+ * <p>A datagram must therefore consist of complete frames and start where the previous one ended. If two overlapped, the payload of one could be read
+ * as a header. Senders retransmit from the start of a gap, so this order does not prevent recovery from loss.
+ *
+ * <p>Owned by the driver's receiver thread.
  */
 final class FrameChecker {
     private static final int TERMS_MAX = 1 << 30;
@@ -31,7 +32,7 @@ final class FrameChecker {
     private long nextPosition;
     private long positionBefore;
 
-    /** @param setup that {@link #isPossible}. */
+    /** The setup frame must have passed {@link #isPossible}. */
     FrameChecker(final SetupFlyweight setup) {
         sessionId = setup.sessionId();
         initialTermId = setup.initialTermId();
@@ -39,7 +40,7 @@ final class FrameChecker {
         nextPosition = position(setup.activeTermId(), setup.termOffset());
     }
 
-    /** Whether a driver could have asked so. */
+    /** Returns true if the setup frame's term length, MTU and position are values that a real media driver could send. */
     static boolean isPossible(final SetupFlyweight setup, final int length) {
         if (length < SetupFlyweight.HEADER_LENGTH) {
             return false;
@@ -61,7 +62,7 @@ final class FrameChecker {
         return (long)(termId - initialTermId) * termLength + termOffset;
     }
 
-    /** @param length of the datagram, at least that of a header. */
+    /** Returns true if the datagram is a valid heartbeat, or holds valid frames at the expected position. It must be at least one header long. */
     boolean takes(final DataHeaderFlyweight frames, final int length) {
         positionBefore = nextPosition;
         if (!isInTerm(frames.termOffset(), termLength)) {
@@ -79,12 +80,15 @@ final class FrameChecker {
         return true;
     }
 
-    /** The datagram that was taken last went nowhere. */
+    /** Undoes the last call of {@link #takes}, because the driver discarded that datagram. */
     void takeBack() {
         nextPosition = positionBefore;
     }
 
-    /** @return bytes of the term that the frames stand for. Of padding only the header travels, at the end of a datagram. */
+    /**
+     * Returns how many bytes of the term the datagram's frames cover, or {@code MALFORMED}. A padding frame is sent as its header alone, at the end
+     * of a datagram.
+     */
     private int coveredBytes(final DataHeaderFlyweight frames, final int length, final int restOfTerm) {
         int at = 0;
         while (at + HEADER_LENGTH <= length) {

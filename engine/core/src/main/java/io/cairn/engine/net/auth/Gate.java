@@ -9,24 +9,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * What a member or a client shows when it asks for a stream, and what a member asks of others at each of its ports.
+ * Admission control for Aeron streams. Creates the tokens that a member or client presents, and the filter for each of a member's ports.
  *
- * <p>Whoever shows a {@link AdmissionToken} gets a stream at once, whatever strangers do. Some cannot: older programs, those with a media driver
- * outside, clients with an authenticator of their own. They wait among the strangers ({@link PendingStreams}) until they have proven themselves by
- * what they say: a client by its answer, a member by a sealed message on its stream of short ones. The long streams of members have no such room;
- * without a pass they are given only to the host of a member that proved itself so.
+ * <p>A peer with an {@link AdmissionToken} gets its stream immediately, even during a flood. Older releases, external media drivers and clients
+ * without the shared secret send no token. Their streams occupy the limited slots of {@link PendingStreams} until they authenticate: a client by its
+ * handshake, a member by an authenticated message on its control stream. The log and snapshot ports have no such slots. Without a token, they admit
+ * only the host of a member that has authenticated on the control port.
  *
- * <p>Threads: the driver's conductor makes the gates of the ports, its receiver owns them, and the Sequencer says who has proven itself.
+ * <p>The driver's conductor thread creates the port filters, its receiver thread owns them, and the Sequencer reports who has authenticated.
  */
 public final class Gate {
-    /** What a port is for. */
+    /** The traffic that a port carries: client connections, control messages of members, or log entries and snapshots. */
     public enum Port {
         CLIENTS, CONTROL, BULK
     }
 
-    /** Of a client's stream without a pass: an eighth of it is the longest message of Aeron. */
+    /** Largest term buffer of a client stream without a token. Aeron needs this size for its maximum message length, which is an eighth of a term. */
     private static final int CLIENT_TERM_LENGTH_MAX = 128 << 20;
-    /** Holds eight of the longest datagrams. */
+    /** Largest term buffer of a control stream without a token. It holds eight datagrams of the maximum size. */
     private static final int CONTROL_TERM_LENGTH_MAX = 1 << 19;
 
     private final List<byte[]> keys;
@@ -42,43 +42,45 @@ public final class Gate {
         this.guardsMembers = guardsMembers;
     }
 
-    /** @param authenticator of a client; null for none. */
+    /** Creates the gate of a client, which guards no port. The authenticator may be null. */
     public static Gate ofClient(final Authenticator authenticator) {
         return new Gate(authenticator, false, false);
     }
 
     /**
-     * @param authenticator   of a member; null where everybody may come in.
-     * @param isProofRequired whether only members are heard that prove who they are.
+     * Creates the gate of a member.
+     *
+     * @param authenticator the member's authenticator, or null to admit all clients.
+     * @param isProofRequired true if other members must authenticate.
      */
     public static Gate ofMember(final Authenticator authenticator, final boolean isProofRequired) {
         return new Gate(authenticator, authenticator != null, isProofRequired);
     }
 
     /**
-     * For a member that requires TLS, which guards all ports.
+     * Creates the gate of a member that requires TLS, which guards all ports.
      *
-     * @param authenticator null, unless it also has a secret to make admission tokens with.
+     * @param authenticator the shared secret for admission tokens, or null if the member has none.
      */
     public static Gate ofTlsMember(final Authenticator authenticator) {
         return new Gate(authenticator, true, true);
     }
 
-    /** @return whether there is a secret to make passes with. */
+    /** Returns true if there is a shared secret from which to make admission tokens. */
     public boolean hasPasses() {
         return !keys.isEmpty();
     }
 
-    /** @return for one thread. */
+    /** Creates a codec for admission tokens, for use by one thread. */
     public AdmissionToken newPass() {
         return new AdmissionToken(keys, SetupFlyweight.HEADER_LENGTH);
     }
 
     /**
-     * A port is opened, maybe again by another driver.
+     * Creates the filter for a port that is being opened, or reopened after a driver restart.
      *
-     * @param roomBytes what is free where the driver keeps its streams.
-     * @return null where everybody is let in.
+     * @param roomBytes supplies the free space in the driver's directory.
+     * @return the filter, or null if the port admits every stream.
      */
     public PortGate open(final Port port, final LongSupplier roomBytes) {
         if (port == Port.CLIENTS ? !guardsClients : !guardsMembers) {
@@ -104,17 +106,17 @@ public final class Gate {
         return stream.isProven();
     }
 
-    /** Sequencer: the client of this session has given a good answer. */
+    /** Called by the Sequencer when the client of this Aeron session has authenticated. */
     public void onClientProven(final int sessionId) {
         prove(clients, sessionId);
     }
 
-    /** Sequencer: a sealed message that is new came in this session, at the port for short ones. */
+    /** Called by the Sequencer when an authenticated message, not a replay, has arrived in this Aeron session on the control port. */
     public void onMemberProven(final int sessionId) {
         prove(members, sessionId);
     }
 
-    /** Conductor: the driver has released the memory of that session, so its slot is free. */
+    /** Called by the driver's conductor after it has freed the memory of an Aeron session. Frees the session's slot. */
     public void onReleased(final Port port, final int sessionId) {
         final PendingStreams room = port == Port.CLIENTS ? clients : port == Port.CONTROL ? members : null;
         if (room != null) {
@@ -128,7 +130,7 @@ public final class Gate {
         }
     }
 
-    /** @return datagrams that were kept from the driver. Any thread. */
+    /** Returns the number of datagrams rejected before they reached the driver. Any thread may call this. */
     public long refusedCount() {
         return refused.get();
     }

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The two messages by which members agree on a key, little-endian, and the key that comes of them:
+ * Encodes and verifies the two little-endian messages by which members agree on a session key, and derives that key:
  *
  * <pre>
  *   0            8      9    10      12       16       24        24 + length
@@ -15,18 +15,18 @@ import java.util.List;
  *   | ASK/ANSWER | from | to | flags | length | number | body ...| code |
  *   +------------+------+----+-------+--------+--------+---------+------+
  *
- *   ASK     number: drawn by the one who asks   body: where it is to be found   flags: 1 where it cannot verify what the other seals
- *   ANSWER  number: the same                    body: 16 bytes drawn by the one who answers
+ *   ASK     number: the requester's random session id   body: its endpoint   flags: 1 if it cannot verify the responder's MACs
+ *   ANSWER  number: copied from the ASK                 body: the responder's 16-byte nonce
  *
- *   key of a session = HMAC-SHA256(secret of the one who asked, "cairn member session 1", from, to, number, drawn bytes)
+ *   session key = HMAC-SHA256(requester's secret, "cairn member session 1", from, to, number, nonce)
  * </pre>
  *
- * The code is the first 16 bytes of the HMAC-SHA256 of everything before it, with the secret of its sender. Owner: one thread.
+ * <p>The code is the first 16 bytes of the HMAC-SHA256 of all preceding bytes, under the sender's secret. Not thread-safe.
  */
 final class HandshakeCodec {
-    /** Bytes that the one who answers draws. */
+    /** Length of the responder's nonce, in bytes. */
     static final int NONCE_LENGTH = 16;
-    /** The one who asks cannot verify what the other seals. */
+    /** Set in a request if the requester cannot verify the responder's MACs, so that the responder renews its own send key. */
     static final int FLAG_DEAF = 1;
 
     private static final int FROM_OFFSET = 8;
@@ -43,14 +43,12 @@ final class HandshakeCodec {
     private final KeyedHash hash = new KeyedHash();
     private final UnsafeBuffer out = new UnsafeBuffer(new byte[BODY_OFFSET + BODY_LENGTH_MAX + CODE_LENGTH]);
 
-    /**
-     * @param secrets the own one first, then others that are taken as well.
-     */
+    /** @param secrets this member's own secret, followed by the others that it accepts. */
     HandshakeCodec(final List<byte[]> secrets) {
         this.secrets = secrets.stream().map(secret -> new MacKey(0, secret)).toArray(MacKey[]::new);
     }
 
-    /** @return length of the message in {@link #encoded()}. */
+    /** Encodes a handshake message into {@link #encoded()} and returns its length. */
     int encode(final long word, final int from, final int to, final int flags, final long number, final byte[] body) {
         out.putLong(0, word);
         out.putByte(FROM_OFFSET, (byte)from);
@@ -78,7 +76,7 @@ final class HandshakeCodec {
         return (word == AuthHeader.ASK || word == AuthHeader.ANSWER) && buffer.getInt(offset + LENGTH_OFFSET) == length - BODY_OFFSET - CODE_LENGTH;
     }
 
-    /** @return whether one who knows a secret that is taken here said this. For what {@link #isHandshake}. */
+    /** Returns true if the message's MAC matches an accepted secret. The message must have passed {@link #isHandshake}. */
     boolean isGenuine(final DirectBuffer buffer, final int offset, final int length) {
         final int codeAt = length - CODE_LENGTH;
         boolean isGenuine = false;
@@ -120,12 +118,13 @@ final class HandshakeCodec {
     }
 
     /**
-     * @param secret number of the secret that the one who seals has: 0 for the own.
-     * @param from   member that seals, and that asked.
-     * @param to     member that checks, and that answered.
-     * @param number of the question, and of the session.
-     * @param nonce  of the answer.
-     * @return the key.
+     * Derives a session key.
+     *
+     * @param secret the index of the requester's secret; 0 is this member's own.
+     * @param from the requester, which will sign messages with the key.
+     * @param to the responder, which will verify them.
+     * @param number the session id from the request.
+     * @param nonce the nonce from the response.
      */
     MacKey sessionKey(final int secret, final int from, final int to, final long number, final byte[] nonce) {
         out.putByte(0, (byte)from);

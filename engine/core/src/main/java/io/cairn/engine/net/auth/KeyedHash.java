@@ -9,11 +9,11 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * HMAC-SHA256 (RFC 2104) over the JDK's SHA-256, without making an object: {@code javax.crypto.Mac} makes an array for each result, and one is wanted
- * with each message. Owner: one thread.
+ * Allocation-free HMAC-SHA256 (RFC 2104) on top of the JDK's SHA-256. {@code javax.crypto.Mac} would allocate an array for every message. Not
+ * thread-safe.
  */
 final class KeyedHash {
-    /** Bytes of a result. */
+    /** Length of a hash, in bytes. */
     static final int LENGTH = 32;
 
     private static final int CHUNK_LENGTH = 4_096;
@@ -53,7 +53,7 @@ final class KeyedHash {
         return this;
     }
 
-    /** @return this, with the result in {@link #word} and {@link #bytes} until the next one. */
+    /** Finishes the hash. {@link #word} and {@link #bytes} return the result until the next call. */
     KeyedHash end() {
         try {
             digest.digest(result, 0, LENGTH);
@@ -66,12 +66,12 @@ final class KeyedHash {
         }
     }
 
-    /** @return eight bytes of the result, as they lie in memory. */
+    /** Returns the given 8-byte word of the hash, in native byte order. */
     long word(final int number) {
         return words.getLong(number * Long.BYTES);
     }
 
-    /** @return a copy of the result. */
+    /** Returns a copy of the hash. */
     byte[] bytes() {
         return result.clone();
     }

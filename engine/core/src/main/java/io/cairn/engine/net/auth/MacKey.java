@@ -1,8 +1,6 @@
 package io.cairn.engine.net.auth;
 
-/**
- * A key as {@link KeyedHash} takes it, with the number by which a seal names it. Never changes once it is made: any thread.
- */
+/** An HMAC key with its precomputed inner and outer pads, and the session id by which MAC headers refer to it. Immutable. */
 final class MacKey {
     private static final int BLOCK_LENGTH = 64;
     private static final int INNER = 0x36;
@@ -13,8 +11,8 @@ final class MacKey {
     private final byte[] outer = new byte[BLOCK_LENGTH];
 
     /**
-     * @param number by which it is named; 0 where it is not.
-     * @param bytes  at most 64.
+     * @param number the session id, or 0 if this is not a session key.
+     * @param bytes the key, of at most 64 bytes.
      */
     MacKey(final long number, final byte[] bytes) {
         if (bytes.length > BLOCK_LENGTH) {

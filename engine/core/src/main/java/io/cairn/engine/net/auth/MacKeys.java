@@ -4,19 +4,16 @@ import io.cairn.engine.raft.Membership;
 
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-/**
- * The keys that are in force, by member: written by the thread that agrees on them, read by those that seal and check. What is handed over never
- * changes.
- */
+/** The current session keys for each member. The handshake thread publishes immutable values, and the threads that sign and verify read them. */
 final class MacKeys {
     /**
-     * What another member seals with. The one before counts as well: messages of several streams overtake each other while a key is exchanged.
+     * The keys that verify one member's messages. The previous key stays valid because streams can overtake each other during a key change.
      *
-     * @param current  heard last.
-     * @param previous null where there was none.
+     * @param current the newest key.
+     * @param previous the key before it, or null if there was none.
      */
     record Heard(MacKey current, MacKey previous) {
-        /** @return the key of that number; null where it is neither. */
+        /** Returns the key with this session id, or null if neither key has it. */
         MacKey numbered(final long number) {
             if (number == current.number()) {
                 return current;
@@ -32,7 +29,7 @@ final class MacKeys {
     private final AtomicReferenceArray<MacKey> own = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
     private final AtomicReferenceArray<Heard> heard = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
 
-    /** @return what messages to that member are sealed with; null while nothing was agreed on. */
+    /** Returns the key that signs messages to the member, or null if none has been agreed. */
     MacKey own(final int member) {
         return own.get(member);
     }
@@ -41,7 +38,7 @@ final class MacKeys {
         own.set(member, key);
     }
 
-    /** @return what messages of that member are sealed with; null while none was heard. */
+    /** Returns the keys that verify messages from the member, or null if it has not started a session. */
     Heard heard(final int member) {
         return heard.get(member);
     }

@@ -10,31 +10,30 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Agrees with every other member on a key for each direction, and knows the streams that are sealed with them. Whoever is to seal asks, and whoever
- * is to check answers:
+ * Agrees on a MAC key for each direction with every other member, and holds the streams that use those keys. The future sender starts the handshake:
  *
  * <pre>
  *   sender                                                  receiver
- *      │ ─── ASK(number) ─────────────────────────────────────►│   again and again, until it is answered
- *      │ ◄── ANSWER(number, drawn bytes) ───────────────────────│
- *   has the key                                                │
- *      │ ─── message sealed in session number ─────────────────►│   finds the key in it, and draws other bytes for the next session
+ *      │ ─── ASK(session id) ─────────────────────────────────►│   repeated until it is answered
+ *      │ ◄── ANSWER(session id, nonce) ─────────────────────────│
+ *   derives the key                                            │
+ *      │ ─── message with the session id and a MAC ───────────►│   derives the key, and draws a new nonce for the next session
  * </pre>
  *
- * <p><b>Nothing repeated is taken.</b> A key is made of bytes that both drew for it. The receiver takes a new session only with the bytes that it
- * drew last, which it forgets with the first message of that session; so no session begins a second time, in this run or after it. Within a session
- * the counters of {@link AuthenticatedStream} grow. An answer counts only for the number that is being asked with.
+ * <p><b>Replay.</b> Both sides contribute random bytes to a key. The receiver accepts a new session only under its latest nonce, and replaces that
+ * nonce at the session's first message. So no session can start twice, even across restarts. Within a session, the counters of
+ * {@link AuthenticatedStream} reject replays. An ANSWER counts only if it matches the outstanding ASK.
  *
- * <p><b>A stranger ends nothing.</b> A key stays until a better one was agreed on, and both messages carry a code made with the secret. An old
- * question that is said again gets at most another answer, which goes to where the member is and not to whoever asked. For one member a few questions
- * are answered in {@link #ANSWER_NS}, each number once, so that repeating old ones does not keep the new one from its answer. A message of an unknown
- * session costs a hash only while an answer is out that nobody has made use of.
+ * <p><b>Denial of service.</b> A key stays valid until a new one is agreed, and both handshake messages carry a MAC under the secret. A replayed ASK
+ * causes at most one more ANSWER, which goes to the member's endpoint and not to the datagram's source. Each member gets a few answers per
+ * {@link #ANSWER_NS}, at most one for each session id, so replays of an old ASK cannot starve a new one. A message of an unknown session is hashed
+ * only while an ANSWER is outstanding.
  *
- * <p><b>Who starts again is understood again.</b> A member that cannot verify what another seals says so with its question, and the other asks for a
- * new key: at the start, and whenever nothing good was heard for {@link #SILENCE_NS} while something was that is not. Introductions go to every
- * member four times a second, so there is always something to hear.
+ * <p><b>Restarts.</b> A member that cannot verify a peer's messages sets a flag in its ASK, and the peer then requests a new key. This happens at
+ * startup, and if only unverifiable messages have arrived for {@link #SILENCE_NS}. Members send each other hello messages four times a second, so a
+ * stale key is always noticed.
  *
- * <p>Owner: the Sequencer's thread. {@link #sendsPlain} and {@link #takesPlain} may be asked by any, and each stream has an owner of its own.
+ * <p>Owned by the Sequencer thread. Any thread may call {@link #sendsPlain} and {@link #takesPlain}, and each stream has its own owner.
  */
 public final class PeerAuthenticator {
     private static final int CONTROL = 1;
@@ -48,20 +47,20 @@ public final class PeerAuthenticator {
     private static final long NOTICE_NS = TimeUnit.SECONDS.toNanos(3);
     private static final long NEVER_NS = TimeUnit.DAYS.toNanos(1);
 
-    /** What is known of another member. Times that never were lie long ago. */
+    /** Handshake state for one other member. The timestamps of events that have not happened start far in the past. */
     private static final class Peer {
         private final long[] answeredNumbers = new long[ANSWERS];
         private final long[] answeredNs = new long[ANSWERS];
         private final byte[] nonce = new byte[HandshakeCodec.NONCE_LENGTH];
-        /** An answer with the nonce is out, and no session began with it. */
+        /** True if the nonce was sent in a handshake response and no session has started with it yet. */
         private boolean isExpected;
-        /** Number of the question that waits for its answer, or 0. */
+        /** Session id of the handshake request that awaits a response, or 0. */
         private long asking;
         private long askingSinceNs;
         private long askedNs;
         private long notBeforeNs;
         private long pauseNs = ASK_MIN_NS;
-        /** There is a key, and it wants a new one. */
+        /** True if the send key must be renewed even though one exists. */
         private boolean isDue;
         private long urgedBy;
         private boolean isGarbled;
@@ -92,11 +91,9 @@ public final class PeerAuthenticator {
     private final Peer[] peers = new Peer[Membership.MEMBERS_MAX];
 
     /**
-     * @param selfId     this member.
-     * @param endpoint   where it is to be found; null in shared memory.
-     * @param secrets    keys that come of the cluster's secret: the own one, then those that are taken of others as well.
-     * @param isRequired whether members that prove nothing are not heard; otherwise they are, and are spoken to as they speak.
-     * @param nowNs      monotonic time.
+     * @param endpoint this member's HOST:PORT, or null over shared memory.
+     * @param secrets keys derived from the cluster's secrets: first this member's own, then the others that it accepts.
+     * @param isRequired true to ignore unauthenticated members; false to exchange messages without MACs with them.
      */
     public PeerAuthenticator(final int selfId, final String endpoint, final List<byte[]> secrets, final boolean isRequired, final long nowNs) {
         this.selfId = selfId;
@@ -112,53 +109,45 @@ public final class PeerAuthenticator {
         }
     }
 
-    /** @return whether members that prove nothing are not heard. */
+    /** Returns true if messages from unauthenticated members are dropped. */
     public boolean isRequired() {
         return isRequired;
     }
 
-    /** @return the stream of short messages; owned by the Sequencer's thread. */
+    /** Returns the stream of control messages, which the Sequencer thread owns. */
     public AuthenticatedStream control() {
         return control;
     }
 
-    /** @return the stream of entries; owned by the Sequencer's thread. */
+    /** Returns the stream of log entries, which the Sequencer thread owns. */
     public AuthenticatedStream log() {
         return log;
     }
 
-    /** @return the stream of snapshots; owned by the Snapshotter's thread. */
+    /** Returns the stream of snapshot transfers, which the Snapshotter thread owns. */
     public AuthenticatedStream snapshots() {
         return snapshots;
     }
 
-    /**
-     * @param member that is sent something.
-     * @return true when it gets messages without a seal: it may be one that knows none.
-     */
+    /** Returns true if messages to the member go without a MAC, because authentication is optional and no key has been agreed. */
     public boolean sendsPlain(final int member) {
         return !isRequired && keys.own(member) == null;
     }
 
-    /**
-     * @param stream that a message without a seal came by.
-     * @return whether it is taken.
-     */
+    /** Returns true if a message without a MAC is acceptable. Otherwise counts it as refused on the stream. */
     public boolean takesPlain(final AuthenticatedStream stream) {
         return !isRequired || stream.refuse();
     }
 
-    /** @return messages of all streams that were dropped because no member of this cluster sealed them, or because they were not new. */
+    /** Returns the number of messages, on all streams, that were dropped as unauthenticated or replayed. */
     public long refusedCount() {
         return control.refusedCount() + log.refusedCount() + snapshots.refusedCount();
     }
 
     /**
-     * Ask a member for what a key is made of, where one is wanted.
+     * Encodes a handshake request for the member, if one is needed and the backoff has elapsed.
      *
-     * @param member that can be reached.
-     * @param nowNs  monotonic time.
-     * @return length of the question in {@link #encoded()}; 0 where nothing is to be asked now.
+     * @return the length of the request in {@link #encoded()}, or 0 if there is nothing to send.
      */
     public int ask(final int member, final long nowNs) {
         final Peer peer = peers[member];
@@ -166,7 +155,7 @@ public final class PeerAuthenticator {
             return 0;
         }
         final boolean isDeaf = keys.heard(member) == null || peer.isGarbled && nowNs - peer.heardNs > SILENCE_NS;
-        // A member on an empty disk may not know this one. It learns where to answer only from a question.
+        // A silent member may have restarted on an empty disk. It then learns this member's endpoint only from a handshake request.
         final boolean isSilent = nowNs - peer.heardNs > SILENCE_NS;
         if (keys.own(member) != null && !peer.isDue && !isDeaf && !isSilent) {
             return 0;
@@ -175,7 +164,7 @@ public final class PeerAuthenticator {
             peer.asking = newNumber();
             peer.askingSinceNs = nowNs;
         } else if (!isRequired && nowNs - peer.askingSinceNs > SILENCE_NS && nowNs - peer.plainNs < SILENCE_NS) {
-            // It speaks, and not as it did: its program is an older one now.
+            // The peer ignores the handshake but sends messages without MACs, so it was rolled back to an older release. Stop sending MACs.
             keys.own(member, null);
         }
         peer.askedNs = nowNs;
@@ -192,34 +181,25 @@ public final class PeerAuthenticator {
         return number;
     }
 
-    /** @return what is to be sent, until the next is asked for. */
+    /** Returns the buffer with the last encoded handshake message. The next {@link #ask} or {@link #answer} overwrites it. */
     public DirectBuffer encoded() {
         return codec.encoded();
     }
 
-    /**
-     * @param buffer that holds a message.
-     * @param offset of it.
-     * @param length of it.
-     * @return whether it is one for {@link #hear}.
-     */
+    /** Returns true if the message is a handshake request or response, which must be passed to {@link #hear}. */
     public static boolean isHandshake(final DirectBuffer buffer, final int offset, final int length) {
         return HandshakeCodec.isHandshake(buffer, offset, length);
     }
 
-    /** @return the member that a message which {@link #isHandshake} claims to be from, 0 to 255. */
+    /** Returns the unverified sender id of a handshake message, from 0 to 255. */
     public static int senderOf(final DirectBuffer buffer, final int offset) {
         return HandshakeCodec.from(buffer, offset);
     }
 
     /**
-     * Take a question or an answer.
+     * Verifies and processes a handshake request or response.
      *
-     * @param buffer that holds it.
-     * @param offset of it.
-     * @param length of it.
-     * @param nowNs  monotonic time.
-     * @return the member that wants an answer; −1 for none.
+     * @return the id of the member that now expects a response, or -1 if none does.
      */
     public int hear(final DirectBuffer buffer, final int offset, final int length, final long nowNs) {
         final int from = HandshakeCodec.from(buffer, offset);
@@ -239,7 +219,7 @@ public final class PeerAuthenticator {
                 peer.urgedBy = number;
                 peer.isDue = true;
                 if (peer.asking != 0) {
-                    // It was not there to answer before, and is now.
+                    // The peer is reachable again, so reset the backoff of the outstanding request.
                     peer.pauseNs = ASK_MIN_NS;
                     peer.notBeforeNs = peer.askedNs + ASK_MIN_NS;
                 }
@@ -257,22 +237,15 @@ public final class PeerAuthenticator {
         return -1;
     }
 
-    /**
-     * @param buffer that holds a question which was {@link #hear heard}.
-     * @param offset of it.
-     * @return where the member says that it is; null where that makes no sense or is not known.
-     */
+    /** Returns the endpoint in a handshake request that {@link #hear} accepted: null if it is malformed, empty if the sender has none. */
     public static String endpointOf(final DirectBuffer buffer, final int offset) {
         return Endpoints.decode(HandshakeCodec.body(buffer, offset));
     }
 
     /**
-     * Answer a question that was just heard.
+     * Encodes the response to a handshake request that {@link #hear} just accepted.
      *
-     * @param buffer that holds it.
-     * @param offset of it.
-     * @param nowNs  monotonic time.
-     * @return length of the answer in {@link #encoded()}; 0 where that member was answered enough for now.
+     * @return the length of the response in {@link #encoded()}, or 0 if the member's rate limit is reached.
      */
     public int answer(final DirectBuffer buffer, final int offset, final long nowNs) {
         final int member = HandshakeCodec.from(buffer, offset);
@@ -294,23 +267,15 @@ public final class PeerAuthenticator {
         return codec.encode(AuthHeader.ANSWER, selfId, member, 0, number, peer.nonce);
     }
 
-    /**
-     * @param member of the cluster.
-     * @param nowNs  monotonic time.
-     * @return whether something that it sealed was taken a moment ago.
-     */
+    /** Returns true if an authenticated message from the member arrived within the last {@link #SILENCE_NS}. */
     public boolean isHeard(final int member, final long nowNs) {
         return keys.heard(member) != null && nowNs - peers[member].heardNs < SILENCE_NS;
     }
 
     /**
-     * Judge the first of several fragments, as {@link AuthenticatedStream#begins} does, of a session that may be new.
+     * Verifies a first fragment like {@link AuthenticatedStream#begins}, but also accepts the start of a new session.
      *
-     * @param stream it came by.
-     * @param buffer that holds it.
-     * @param offset of it.
-     * @param length of it.
-     * @return whether the others are worth being kept.
+     * @return true if the message should be reassembled.
      */
     public boolean begins(final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length) {
         if (!AuthenticatedStream.isSealed(buffer, offset, length)) {
@@ -320,18 +285,7 @@ public final class PeerAuthenticator {
         return stream.begins(buffer, offset, length);
     }
 
-    /**
-     * Judge a sealed message, as {@link AuthenticatedStream#isGood} does, of a session that may be new.
-     *
-     * @param stream   it came by.
-     * @param buffer   that holds it.
-     * @param offset   of the seal.
-     * @param length   of seal and message.
-     * @param image    it came by.
-     * @param position its place there.
-     * @param nowNs    monotonic time.
-     * @return true when it is to be taken or held.
-     */
+    /** Verifies a complete message like {@link AuthenticatedStream#isGood}, but also accepts the start of a new session. */
     public boolean isGood(
         final AuthenticatedStream stream,
         final DirectBuffer buffer,
@@ -350,7 +304,7 @@ public final class PeerAuthenticator {
         return true;
     }
 
-    /** A session that is not known: where an answer is out, it may be the one that was asked for. */
+    /** Installs the receive key of an unknown session, if a handshake response is outstanding and the message verifies under its nonce. */
     private void meet(final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length, final boolean isBegin) {
         if (!stream.isAddressed(buffer, offset) || stream.isSessionKnown(buffer, offset)) {
             return;
@@ -368,21 +322,13 @@ public final class PeerAuthenticator {
         }
     }
 
-    /**
-     * A member introduced itself without a seal.
-     *
-     * @param member that says so, or somebody in its name.
-     * @param nowNs  monotonic time.
-     */
+    /** Records that a hello message without a MAC arrived in the member's name. */
     public void onPlain(final int member, final long nowNs) {
         peers[member].plainNs = nowNs;
         peers[member].isDue |= !isRequired;
     }
 
-    /**
-     * @param nowNs monotonic time.
-     * @return why members that are there are not heard, and what to do; empty where nothing is the matter.
-     */
+    /** Returns a warning that lists the members that fail to authenticate and gives the remedy, or an empty string if there are none. */
     public String notice(final long nowNs) {
         final StringBuilder plain = new StringBuilder();
         final StringBuilder strange = new StringBuilder();

@@ -8,12 +8,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The streams of one port that came without an admission token. At most {@link #PLACES} of them may be unauthenticated, in a quarter of the free
- * memory and at most {@link #BYTES_MAX}; a single one may take nearly all free memory. A host gets a slot only while it holds fewer than remain
- * free, so a few hosts that keep failing to authenticate cannot take them all. When a stream is refused, those that have had their time are
- * dropped, and their slots are free once the driver has released their memory.
+ * Limits the streams of one port that arrive without an admission token. At most {@link #PLACES} may be unauthenticated at a time. Together they may
+ * use a quarter of the free memory, up to {@link #BYTES_MAX}, but a single stream may use nearly all of it.
  *
- * <p>Owner: the driver's receiver; {@link #prove} by the Sequencer.
+ * <p>A host gets a slot only while it holds fewer than remain free, so a few hosts that keep failing to authenticate cannot take them all. When a
+ * stream is refused, unauthenticated streams older than {@link #PROOF_NS} are dropped. Their slots become free once the driver has released their
+ * memory.
+ *
+ * <p>Owned by the driver's receiver thread; the Sequencer calls {@link #prove}.
  */
 final class PendingStreams implements PortGate.Admission {
     static final int PLACES = 32;
@@ -21,12 +23,12 @@ final class PendingStreams implements PortGate.Admission {
     static final long PROOF_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int ROOM_SHARE = 4;
-    /** What one that is alone leaves free: more than the gateway needs to let clients in. */
+    /** Memory that a single large stream must leave free. It is more than the gateway needs to accept clients. */
     private static final long LEFT_BYTES = 48L << 20;
 
     private final int termLengthMax;
     private final LongSupplier roomBytes;
-    /** Replaced with every change. */
+    /** Copy-on-write, so that other threads can iterate over it. */
     private volatile AdmittedStream[] streams = {};
 
     PendingStreams(final int termLengthMax, final LongSupplier roomBytes) {
@@ -77,7 +79,7 @@ final class PendingStreams implements PortGate.Admission {
         return takenBytes + moreBytes <= Math.min(BYTES_MAX, freeBytes / ROOM_SHARE) || takenBytes == 0 && moreBytes <= freeBytes - LEFT_BYTES;
     }
 
-    /** Whether a stream of that host has proven itself and is still there. */
+    /** Returns true if the host has a live stream that has authenticated. */
     boolean hasProven(final InetAddress host, final long nowNs) {
         for (final AdmittedStream stream : streams) {
             if (stream.isProven() && !stream.isGone(nowNs) && stream.sender().getAddress().equals(host)) {
@@ -87,7 +89,7 @@ final class PendingStreams implements PortGate.Admission {
         return false;
     }
 
-    /** Any thread. */
+    /** Frees the slot of an unauthenticated Aeron session whose memory the driver has released. Any thread may call this. */
     void release(final int sessionId) {
         for (final AdmittedStream stream : streams) {
             if (stream.sessionId() == sessionId && !stream.isProven()) {
@@ -96,7 +98,7 @@ final class PendingStreams implements PortGate.Admission {
         }
     }
 
-    /** Nothing happens for a session that came with a pass. */
+    /** Marks an Aeron session as authenticated. Has no effect if the session was admitted with a token. */
     void prove(final int sessionId) {
         for (final AdmittedStream stream : streams) {
             if (stream.sessionId() == sessionId) {

@@ -10,28 +10,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Judges the datagrams of one port. A stream belongs to the socket that asked for it: what comes in its name from another one is dropped. Of what is
- * refused nothing is remembered, and a datagram of a stream that was let in costs one look into a table.
+ * Filters the datagrams of one port before the media driver sees them. A stream is bound to the socket that opened it, and datagrams for that stream
+ * from any other socket are dropped. Rejected datagrams leave no state behind, and a datagram of an authenticated stream costs one hash table lookup.
  *
- * <p>Owner: the driver's receiver.
+ * <p>Owned by the driver's receiver thread.
  */
 public final class PortGate {
-    /** What becomes of a datagram. */
+    /** What the socket must do with a datagram. */
     public enum Verdict {
-        /** The driver gets it. */
+        /** Pass the datagram to the driver. */
         TAKE,
         DROP,
-        /** Dropped for lack of a slot, and the sender is told to keep waiting. */
+        /** Drop the datagram because no slot is free, and tell the sender to keep waiting. */
         BUSY,
-        /** Dropped, and the sender is asked: for a pass with the {@link #ticket} of now, or, of data, for the setup of its stream. */
+        /** Drop the datagram. Answer a setup frame with the current {@link #ticket}, and a data frame with a request for the stream's setup. */
         ASK
     }
 
-    /** Decides on streams that come without a pass. */
+    /** Decides whether to admit a stream that has no admission token. */
     interface Admission {
         boolean admits(AdmittedStream stream, long nowNs);
 
-        /** @return true if the stream was refused only because all slots are taken. */
+        /** Returns true if the stream was refused only because all slots are taken. */
         default boolean mayAdmitLater(final AdmittedStream stream) {
             return false;
         }
@@ -51,7 +51,7 @@ public final class PortGate {
         this.refused = refused;
     }
 
-    /** Somebody asks for a stream, with a datagram of that length. */
+    /** Decides on a setup frame, by which a sender requests a stream. {@code length} is that of the whole datagram. */
     public Verdict onSetup(final SetupFlyweight setup, final int length, final InetSocketAddress sender, final long nowNs) {
         if (!FrameChecker.isPossible(setup, length)) {
             return refuse();
@@ -66,7 +66,7 @@ public final class PortGate {
             if (!known.isOf(sender, setup.streamId())) {
                 return refuse();
             }
-            // A stranger's frames are checked against its first setup, so the driver must never see a second one.
+            // An unauthenticated peer's frames are checked against its first setup frame, so the driver must never see a second one.
             return known.isProven() ? take(known, nowNs) : Verdict.DROP;
         }
         final AdmittedStream stream = new AdmittedStream(setup, sender, nowNs);
@@ -80,31 +80,34 @@ public final class PortGate {
         return Verdict.TAKE;
     }
 
-    /** Frames of a stream, or its heartbeat, in a datagram of that length. */
+    /** Decides on a datagram of data frames or a heartbeat. */
     public Verdict onData(final DataHeaderFlyweight frames, final int length, final InetSocketAddress sender, final long nowNs) {
         if (length < DataHeaderFlyweight.HEADER_LENGTH) {
             return refuse();
         }
         final AdmittedStream stream = bySession.get(frames.sessionId());
         if (stream == null || stream.isGone(nowNs)) {
-            // So does a stream go on whose receiver has started again.
+            // Ask for the setup frame, so that a stream resumes after its receiver has restarted.
             return DataHeaderFlyweight.isEndOfStream(frames) ? Verdict.DROP : Verdict.ASK;
         }
         return stream.isOf(sender, frames.streamId()) && stream.takes(frames, length) ? take(stream, nowNs) : refuse();
     }
 
-    /** The driver had no memory yet for the data that was taken last: its sender will be asked for it again. */
+    /** Called if the driver discarded the last accepted datagram because the image did not exist yet. Lets its retransmission pass. */
     public void onTooEarly(final int sessionId) {
         bySession.get(sessionId).takeBack();
     }
 
-    /** @return whether the driver may tell the sender of a gap: it does so every tenth of a millisecond, and a stranger need never fill it. */
+    /**
+     * Returns true if the driver may send a NAK for this session. The driver repeats a NAK every 0.1 ms, so an unauthenticated peer that never fills
+     * a gap could otherwise cause a flood.
+     */
     public boolean mayAskAgain(final int sessionId) {
         final AdmittedStream stream = bySession.get(sessionId);
         return stream != null && stream.mayAskAgain();
     }
 
-    /** @return what that sender is to put into its pass. */
+    /** Returns the ticket that the sender must put in its admission token. */
     public long ticket(final InetSocketAddress sender, final long nowNs) {
         return pass.ticket(sender, nowNs);
     }
