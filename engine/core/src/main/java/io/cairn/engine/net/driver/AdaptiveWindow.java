@@ -5,11 +5,11 @@ import io.aeron.driver.CongestionControl;
 import java.net.InetSocketAddress;
 
 /**
- * The receive window of one stream. A fixed window as large as the socket buffer lets a sender overflow the queues of a slower path again and again.
- * This one starts small, doubles with every window that arrives until the first loss, is halved by a loss, and then grows by an eighth per window.
- * It never goes below Aeron's default, so random loss on a LAN does not throttle a stream.
+ * Congestion control that sizes the receive window of one stream. A fixed window as large as the socket buffer would let a sender repeatedly overflow
+ * the queues of a slower path. This window starts small and doubles with every full window received, until the first loss. A loss halves it, and it
+ * then grows by an eighth per window. It never falls below Aeron's default, so random loss on a LAN does not throttle a stream.
  *
- * <p>Owner: the driver's conductor.
+ * <p>Owned by the driver's conductor thread.
  */
 final class AdaptiveWindow implements CongestionControl {
     static final int LENGTH_MIN = 128 << 10;
@@ -23,10 +23,10 @@ final class AdaptiveWindow implements CongestionControl {
     private boolean hasSeenLoss;
     /** Bytes received in order since the window last changed. */
     private long receivedBytes;
-    /** Gaps before this position belong to the loss that has halved the window already. */
+    /** Gaps before this stream position belong to a loss that has already halved the window. */
     private long recoveryPosition = Long.MIN_VALUE;
 
-    /** @param onClosed run when the driver releases the stream's image. */
+    /** @param onClosed a callback that runs when the driver releases the stream's image. */
     AdaptiveWindow(final int lengthMax, final Runnable onClosed) {
         this.onClosed = onClosed;
         this.lengthMax = lengthMax;

@@ -34,31 +34,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The way of a member or a client to the network: the media driver, where it is embedded, and a client whose conductor its owner invokes. Either may
- * come to its end while the process lives on. It was suspended for longer than they wait for each other, or the clock was set forward by that much;
- * a thread of the driver was ended; an outside driver stopped; its files were removed below it (a system may do so when a user logs out), after which
- * what was linked goes on and nothing new ever is. All of that is treated alike: the client is gone, and a new one of a new driver takes its place.
+ * Owns the Aeron client of a member or Cairn client, and the media driver if it is embedded. Recreates both if either fails while the process keeps
+ * running. They can fail in these ways:
+ * <ul>
+ * <li>A suspension of the process, or a forward step of the clock, exceeds their liveness timeout.
+ * <li>A driver thread is terminated, or an external driver stops.
+ * <li>The driver's files are deleted, as some systems do when a user logs out. Existing streams keep working, but new ones cannot connect.
+ * </ul>
  *
  * <pre>
- *   ONLINE ──client or driver ended, files gone, not let listen──► LOST ──everybody let go of it, a moment later──► built anew ──► ONLINE
- *                                                                    └──not possible, again and again──► an exception: the owner ends
+ *   ONLINE ──client or driver ended, files deleted, subscription refused──► LOST ──links dropped, grace period──► rebuilt ──► ONLINE
+ *                                                                             └──too many failed attempts──► exception: the owner stops
  * </pre>
  *
- * <p>Interleaving that the moment is for: the Snapshotter is in the middle of an offer when the client ends. Closing the client unmaps what the offer
- * writes to. So links are let go first, in the cycle that finds the end, and the client is closed {@link #GRACE_NS} later.
+ * <p>The grace period covers this interleaving: the Snapshotter is in the middle of an offer when the Aeron client fails. Closing the client would
+ * unmap the buffer that the offer writes to. So links are dropped first, and the client is closed at least {@link #GRACE_NS} later.
  *
- * <p>Owner: the thread that invokes; another may close it after that one has ended.
+ * <p>Owned by the thread that calls {@link #invoke}. Another thread may close the network after that thread has ended.
  */
 public final class AeronNetwork implements AeronSource, AutoCloseable {
     private static final int CONTROL_TERM_LENGTH = 1 << 16;
-    /** The least that Aeron takes: eight thousand counters, where a member with all of its clients has three thousand. */
+    /** Aeron's minimum size. It holds about 8,000 counters, and a member with the maximum number of clients uses about 3,000. */
     private static final int COUNTERS_LENGTH = 1 << 20;
     private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
-    /** What was built is taken for whole when it has held for so long. */
+    /** A network that stays up this long counts as recovered, which resets the count of rebuild attempts. */
     private static final long HELD_NS = TimeUnit.SECONDS.toNanos(20);
-    /** In a row, with pauses between them: about a minute. */
+    /** Consecutive rebuild attempts before giving up. With backoff they take about a minute. */
     private static final int TRIES_MAX = 16;
     private static final long DRIVER_SILENCE_MS = 2_500;
     private static final int SPINS = 5;
@@ -67,8 +70,8 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private static final long PARK_MAX_NS = 100_000;
     private static final long LONG_PARK_MAX_NS = 1_000_000;
     /**
-     * For how long a driver inside this process and its client may not hear of each other. They live and die together, so all that a shorter bound
-     * would find is a process that was stopped (a debugger, a suspended machine, SIGSTOP) and goes on: that costs all links, and usually in vain.
+     * Liveness timeout between an embedded driver and its client. They share a process, so a shorter timeout would only fire after the process was
+     * paused (debugger, suspended machine, SIGSTOP), and would needlessly drop all links.
      */
     private static final long EMBEDDED_TIMEOUT_NS = TimeUnit.HOURS.toNanos(1);
 
@@ -78,23 +81,23 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private final ErrorHandler errorHandler;
     private final NanoClock clock;
     private final Gate gate;
-    /** Null where the driver has threads. */
+    /** Lets the owner sleep on the driver's sockets. Null unless the driver runs in invoker mode. */
     private final SocketWatch watch;
     private final PathFaults pathFaults;
-    /** Of the current driver; null for an external one. */
+    /** The sockets of the current driver, or null if the driver is external. */
     private DriverSockets sockets;
-    /** Null unless the current driver is an invoked one. */
+    /** Null unless the current driver runs in invoker mode. */
     private DatagramBurst burst;
     /** The first of a member's ports, known before any is opened; 0 on a client. */
     private int basePort;
     private int mtuLength;
     private Path directory;
-    /** Always there while the driver is whole. */
+    /** The driver's CnC file. If it disappears, the driver's directory has been deleted. */
     private File sign;
-    /** Written by the owner; the one that closes reads them. */
+    /** Volatile because the owner writes the driver and the client, and another thread may close them. */
     private volatile MediaDriver driver;
     private volatile Aeron aeron;
-    /** What Aeron's client complained of last: it may have ended itself. Any thread. */
+    /** The last error reported by the Aeron client, which may have closed itself as a result. Any thread may write it. */
     private volatile Throwable complaint;
     private boolean online;
     private boolean letGo;
@@ -105,16 +108,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private int tries;
     private String reason = "";
 
-    /**
-     * Nothing is started yet.
-     *
-     * @param mode         who runs the driver.
-     * @param idle         what the threads of an embedded driver do when there is nothing to do.
-     * @param place        the driver's directory, asked for whenever an embedded one is started; what is in it goes.
-     * @param gate         before an embedded driver.
-     * @param errorHandler told of what goes wrong in the driver and the client.
-     * @param clock        monotonic.
-     */
+    /** Creates the network without starting it. See {@link #open} for the parameters. */
     AeronNetwork(
         final DriverMode mode,
         final IdleKind idle,
@@ -133,14 +127,12 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     /**
-     * Start or find the driver, and connect.
+     * Starts an embedded driver or finds an external one, and connects to it.
      *
-     * @param mode         who runs it.
-     * @param idle         what the threads of an embedded driver do when there is nothing to do.
-     * @param place        the driver's directory, asked for whenever an embedded one is started; what is in it goes.
-     * @param gate         before an embedded driver.
-     * @param errorHandler told of what goes wrong in the driver and the client.
-     * @return the network.
+     * @param idle the idle strategy of an embedded driver's threads.
+     * @param place supplies the driver's directory on every start. An embedded driver deletes its contents.
+     * @param gate admission control for an embedded driver's ports.
+     * @param errorHandler receives the errors of the driver and the Aeron client.
      */
     public static AeronNetwork open(
         final DriverMode mode, final IdleKind idle, final Supplier<Path> place, final Gate gate, final ErrorHandler errorHandler) {
@@ -149,7 +141,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         return network;
     }
 
-    /** Leaves nothing behind where it does not succeed. */
+    /** Starts the driver if it is embedded, and connects the client. Closes both again on failure. */
     void build() {
         directory = place.get();
         if (mode != DriverMode.EXTERNAL) {
@@ -185,7 +177,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         return Aeron.connect(context);
     }
 
-    /** Aeron's client says so before it ends itself, but it says other things as well. */
+    /** The Aeron client reports an error before it closes itself, but not every error is fatal, so {@link #examine} checks afterwards. */
     private void onError(final Throwable error) {
         complaint = error;
         errorHandler.onError(error);
@@ -224,8 +216,8 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     /**
      * {@inheritDoc}
      *
-     * <p>An interrupt of the calling thread, which in invoker mode is the application's, is none of the network's business: it is kept from it and
-     * given back. Aeron would take it for the wish to end.
+     * <p>Clears the thread's interrupt status during the call and restores it afterwards. In invoker mode the thread belongs to the application, and
+     * Aeron would treat an interrupt as a request to shut down.
      */
     @Override
     public int invoke(final int driverTurns) {
@@ -256,7 +248,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         }
     }
 
-    /** The driver first: after a long pause it is to be alive when the client looks. */
+    /** Runs the driver before the client, so that after a long pause the client sees a fresh driver heartbeat. */
     private int run(final int driverTurns) {
         int work = 0;
         if (mode == DriverMode.INVOKER) {
@@ -283,7 +275,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         return work;
     }
 
-    /** As the invoker does it, but that it stops for good where an interrupt comes in the middle of a turn. */
+    /** Runs one duty cycle of the agent. Bypasses {@code AgentInvoker.invoke}, which would close the agent for good on an interrupt. */
     private int turn(final AgentInvoker invoker, final Agent agent, final ErrorHandler handler) {
         if (!invoker.isRunning()) {
             lose(new AeronException("it was closed"));
@@ -299,7 +291,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         return 0;
     }
 
-    /** Only a client that lives tells whether commands are under way. */
+    /** Checks whether the Aeron client survived its last error: {@code hasActiveCommands} throws if the client is closed. */
     private void examine() {
         final Throwable last = complaint;
         complaint = null;
@@ -311,7 +303,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     private void look() {
-        // Nothing is allocated by asking for the length, which is 0 where there is no file.
+        // File.length() does not allocate, and returns 0 for a missing file.
         if (sign.length() != 0 || signMissed) {
             return;
         }
@@ -337,7 +329,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private int renew() {
         final long nowNs = clock.nanoTime();
         if (!letGo) {
-            // This is the first cycle in which everybody finds no client.
+            // In this cycle, all users see that there is no client and drop their links. The grace period starts now.
             letGo = true;
             notBeforeNs = nowNs + Math.min(PAUSE_MAX_NS, GRACE_NS << tries);
             return 0;
@@ -351,7 +343,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
             return 0;
         }
         if (tries == TRIES_MAX) {
-            // Who goes on all the same begins anew.
+            // Reset the count, in case the owner catches the exception and keeps invoking.
             tries = 0;
             throw new EngineException("the network could not be built anew in " + TRIES_MAX + " tries: " + reason.lines().findFirst().orElse(""));
         }
@@ -377,12 +369,12 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         try {
             return CommonContext.isDriverActive(directory.toFile(), DRIVER_SILENCE_MS, said -> { });
         } catch (final RuntimeException ex) {
-            // A file that is only just being made, or of a driver of another version.
+            // The CnC file is still being created, or belongs to an incompatible driver version.
             return false;
         }
     }
 
-    /** A driver that cannot start leaves the directory that was made for it: it goes, as long as nothing is in it. */
+    /** Launches the embedded driver. If that fails, deletes the directory that was created for it, provided that it is empty. */
     private MediaDriver launchOrLeaveNothing() {
         try {
             return launch();
@@ -397,8 +389,8 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     /**
-     * Every duty cycle of a driver asks each of its sockets, which takes tens of microseconds of a core: where threads share cores, many empty
-     * ones in a row take from the agents what they save in wake-ups.
+     * Returns idle strategies that park early. Each duty cycle of a driver polls every socket, which takes tens of microseconds. On shared cores,
+     * many empty cycles cost the engine's agents as much time as they save in wake-ups.
      */
     private static IdleStrategy idleStrategy(final IdleKind kind) {
         return switch (kind) {
@@ -436,15 +428,12 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     /**
-     * The channels of one member over this network.
+     * Creates a member's channel configuration, for a transport that must be closed before this network.
      *
-     * @param selfId        the member.
-     * @param ipc           true where all members are inside this driver.
-     * @param logTermLength bytes of a term buffer of the log stream.
-     * @param mtuLength     bytes of a datagram, or {@link Datagrams#BY_NETWORK}.
-     * @param selfEndpoint  HOST:PORT that the member listens on, whose address is known; null where all is shared memory.
-     * @param addresses     where hosts are.
-     * @return the channels, for a transport that is closed before this network.
+     * @param ipc true if all members share this driver and communicate over shared memory.
+     * @param logTermLength the term buffer length of the log stream, in bytes.
+     * @param mtuLength the maximum datagram length in bytes, or {@link Datagrams#BY_NETWORK}.
+     * @param selfEndpoint the HOST:PORT that the member listens on, whose host is already resolved; null over shared memory.
      */
     public TransportChannels memberChannels(
         final int selfId,
@@ -464,7 +453,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         return channels;
     }
 
-    /** Only members report it: the window of a client is rarely the limit. */
+    /** Warns if the operating system caps the socket buffers. Only members warn, because a client is rarely limited by its window. */
     private static void reportLimitedBuffers() {
         final SocketBuffers buffers = SocketBuffers.granted();
         if (buffers.isLimited()) {

@@ -6,56 +6,53 @@ import io.aeron.exceptions.AeronException;
 import io.cairn.engine.net.auth.Gate;
 
 /**
- * The client of a media driver that links are made with: another one, after none for a while, where the driver or the client came to its end. Whoever
- * has links looks in every cycle whether it is still the same; where it is not, everything that was made with the one before is gone. Owner: one
- * thread, that of all who have links.
+ * Supplies the current Aeron client. If the media driver or the client fails, there is no client for a while, and then a new one. Users must check in
+ * every duty cycle whether the client has changed, and if so discard their publications and subscriptions. The source and all its users run on one
+ * thread.
  */
 public interface AeronSource {
-    /** @return the client; null while there is none. The same until the next {@link #invoke}, unless it refuses a subscription. */
+    /** Returns the current client, or null while there is none. It changes only in {@link #invoke}, or when {@link #subscribe} fails. */
     Aeron current();
 
     /**
-     * Listen, and wait until the driver does.
+     * Adds a subscription to the current client, and waits until the driver has registered it.
      *
-     * @param channel  where.
-     * @param streamId on which stream.
-     * @return the subscription, made with the current client.
-     * @throws AeronException when the driver refuses: a client that cannot listen is of no use, and there is another one later.
+     * @throws AeronException if the driver refuses. The client is then discarded, and replaced later.
      */
     Subscription subscribe(String channel, int streamId);
 
     /**
-     * Run what has no thread of its own: the client's conductor, and the driver where it is an invoked one. Once a cycle, before anything else.
+     * Runs the client's conductor and, in invoker mode, the driver. Call this first in every duty cycle.
      *
-     * @param driverTurns most turns of an invoked driver; fewer where there is nothing to do.
-     * @return amount of work done.
+     * @param driverTurns the maximum number of driver duty cycles; fewer run if the driver is idle.
+     * @return the amount of work done.
      */
     int invoke(int driverTurns);
 
-    /** @return what judges who gets a stream here, and is to be told who has proven itself. */
+    /** Returns the admission control for incoming streams, which must be notified when a peer authenticates. */
     Gate gate();
 
-    /** @return whether publications can send through {@linkplain SharedSockets shared sockets}, which takes an embedded driver. */
+    /** Returns true if publications can send through {@linkplain SharedSockets shared sockets}, which requires an embedded driver. */
     default boolean sharesSockets() {
         return false;
     }
 
-    /** @return the paths that drop long datagrams; null where nobody looks for them. */
+    /** Returns the record of network paths that drop long datagrams, or null if this source does not detect them. */
     default PathFaults pathFaults() {
         return null;
     }
 
-    /** @return how that thread waits so that messages wake it; null where nobody but it looks for them. */
+    /** Returns the means by which the owning thread can sleep until a datagram arrives, or null if the driver does not run on that thread. */
     default Sleeper sleeper() {
         return null;
     }
 
-    /** @return null unless the current driver is embedded. */
+    /** Returns the record of streams that a remote port has told to wait, or null unless the current driver is embedded. */
     default PendingSetups pendingSetups() {
         return null;
     }
 
-    /** Any thread: ends the owner's sleep on the sockets. An owner that does not sleep there polls. */
+    /** Wakes the owning thread if it is sleeping on the sockets; otherwise it is polling anyway. Any thread may call this. */
     default void wake() {
         final Sleeper sleeper = sleeper();
         if (sleeper != null) {

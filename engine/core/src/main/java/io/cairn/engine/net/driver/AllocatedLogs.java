@@ -23,14 +23,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The logs of an embedded media driver, with all of their room taken when they are made. Aeron looks whether there is room, and takes it when the log
- * is written, page by page: where several logs were promised the same room, the system then ends the process that stores into the last page (SIGBUS).
- * Here the one log that has no room any more is not made, and whoever wanted it is told; everybody else goes on.
+ * Preallocates the log buffers of an embedded media driver. Aeron only checks for free space when it creates a log, and the pages are allocated as
+ * they are written. Several logs can thus count on the same free space, and the process dies with SIGBUS when it runs out. With preallocation, only
+ * the creation of the log that does not fit fails.
  *
- * <p>Owner: the driver's thread.
+ * <p>Owned by the driver's conductor thread.
  */
 final class AllocatedLogs implements LogFactory {
-    /** Up to there zeroes are written; above, the system call is worth loading what makes it. */
+    /** Logs up to this size are preallocated by writing zeros. For larger ones it pays to load the native binding of {@code fallocate}. */
     private static final long WRITTEN_BYTES_MAX = 8L << 20;
     private static final int CHUNK_BYTES = 1 << 18;
 
@@ -43,10 +43,9 @@ final class AllocatedLogs implements LogFactory {
     }
 
     /**
-     * Before the driver is launched. Aeron keeps this setting to itself: where it does not let itself be set, the driver makes its logs as ever.
+     * Installs this factory; call it before the driver is launched. Aeron's setter is not public, so this uses reflection.
      *
-     * @param context of the driver.
-     * @return true where it was set.
+     * @return false if the driver keeps its default factory.
      */
     static boolean install(final MediaDriver.Context context) {
         if (!OperatingSystem.CURRENT.hasLinuxInterfaces()) {
@@ -75,7 +74,7 @@ final class AllocatedLogs implements LogFactory {
         return allocated(files().newImage(correlationId, termBufferLength, true));
     }
 
-    /** The driver's counters are there only once it has begun. */
+    /** Creates Aeron's own factory lazily, because the system counters that it needs exist only after the driver has started. */
     private LogFactory files() {
         if (files == null) {
             files = new FileStoreLogFactory(
@@ -85,7 +84,7 @@ final class AllocatedLogs implements LogFactory {
         return files;
     }
 
-    /** Nobody has stored into it yet. */
+    /** Preallocates the file of a new log. Nothing has been written to the log yet, so its contents may be overwritten. */
     private RawLog allocated(final RawLog log) {
         final Path file = Path.of(log.fileName());
         final long length = LogBufferDescriptor.computeLogLength(log.termLength(), context.filePageSize());
@@ -114,7 +113,10 @@ final class AllocatedLogs implements LogFactory {
         }
     }
 
-    /** From nothing on, since what has its length already counts as allocated where the system call is missing. The mapping stays. */
+    /**
+     * Truncates the file and then allocates it, because the fallback without {@code fallocate} treats existing length as already allocated. The
+     * file's mapping stays valid.
+     */
     private static void allocate(final Path file, final long length) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.truncate(0);

@@ -15,15 +15,13 @@ import java.lang.reflect.Method;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Carries status messages, NAKs, tickets and probe replies from a {@linkplain SharedSockets shared socket} to the publications that send through
- * it. The driver's receiver reads them, but only its sender may act on them. The duty cycle tracker is the one callback that Aeron makes in every
- * cycle of the sender, so the queue is drained there. A full queue drops frames, as a full socket buffer does.
- *
- * <p>Owners: the driver's receiver offers, its sender drains.
+ * Carries status messages, NAKs, tickets and probe replies from a {@linkplain SharedSockets shared socket} to the publications that send through it.
+ * The driver's receiver thread reads and offers these frames, but only its sender thread may act on them. The duty cycle tracker is the only callback
+ * that Aeron makes in every sender cycle, so the queue is drained there. A full queue drops frames, as a full socket buffer does.
  */
 final class ControlFrameQueue extends DutyCycleTracker {
     private static final int CAPACITY = 1_024;
-    /** Longer than any of these frames. */
+    /** Bytes per queue slot, enough for any control frame. */
     private static final int SLOT_LENGTH = 64;
 
     private final UnsafeBuffer slots = new UnsafeBuffer(new byte[CAPACITY * SLOT_LENGTH]);
@@ -43,7 +41,7 @@ final class ControlFrameQueue extends DutyCycleTracker {
         this.conductorAccessor = conductorAccessor;
     }
 
-    /** Before the driver is launched. @return null if this version of Aeron does not give access to its conductor. */
+    /** Installs the queue; call it before the driver is launched. Returns null if this Aeron version gives no access to its conductor. */
     static ControlFrameQueue install(final MediaDriver.Context context) {
         try {
             final Method accessor = MediaDriver.Context.class.getDeclaredMethod("driverConductorProxy");
@@ -92,7 +90,7 @@ final class ControlFrameQueue extends DutyCycleTracker {
         }
     }
 
-    /** The context has it only once the driver is launched. */
+    /** Fetches the conductor proxy lazily, because the context has it only after the driver is launched. */
     private DriverConductorProxy conductor() {
         if (conductor == null) {
             try {

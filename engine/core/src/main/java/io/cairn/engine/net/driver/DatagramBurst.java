@@ -11,18 +11,18 @@ import java.lang.reflect.InaccessibleObjectException;
 import java.util.Arrays;
 
 /**
- * Sends, and then receives, a run of full datagrams. A duty cycle of an invoked media driver moves one datagram for each stream, but polls every
- * socket and runs the conductor. Owner: the thread that invokes the driver.
+ * Runs only the driver's sender, and then its receiver, while they keep moving full datagrams. This is cheaper than full duty cycles in invoker mode,
+ * each of which moves one datagram per stream but polls every socket and runs the conductor. Owned by the thread that invokes the driver.
  */
 final class DatagramBurst implements Agent {
-    /** The driver counts bytes as its work. After so many, more are likely to wait. */
+    /** The driver reports its work in bytes. If one cycle moved at least this many, more datagrams are probably waiting. */
     static final int FULL_BYTES = 1_024;
 
     private static final int DATAGRAMS_MAX = 32;
 
     private final Agent[] agents;
 
-    /** @param driver all agents of an invoked driver. */
+    /** @param driver the composite agent of a driver in invoker mode. */
     DatagramBurst(final Agent driver) {
         agents = Arrays.stream(partsOf(driver)).filter(agent -> agent instanceof Sender || agent instanceof Receiver).toArray(Agent[]::new);
         if (agents.length == 0) {

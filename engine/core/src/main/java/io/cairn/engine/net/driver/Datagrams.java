@@ -6,16 +6,16 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 
 /**
- * How long datagrams are: as configured, or as long as the way to the other side takes whole. More records fit into a longer one, and each costs the
- * kernel as much as a short one.
+ * Chooses the maximum datagram length (Aeron's MTU): the configured value, or a default that the path should carry without IP fragmentation. Longer
+ * datagrams raise throughput, because the kernel's cost is mostly per datagram.
  */
 public final class Datagrams {
-    /** Configured: what the network takes. */
+    /** The configured value that selects the default length for the destination: 8,192 bytes on the loopback, otherwise 1,216. */
     public static final int BY_NETWORK = 0;
 
-    /** Shortest length that may be configured. */
+    /** Smallest datagram length that may be configured, in bytes. */
     public static final int LENGTH_MIN = 512;
-    /** Every length is a multiple of this. */
+    /** Datagram lengths must be a multiple of this many bytes. */
     public static final int LENGTH_UNIT = 32;
 
     /** Fits the minimum MTU of IPv6, 1,280 bytes, which common tunnels and overlay networks provide. */
@@ -26,11 +26,9 @@ public final class Datagrams {
     }
 
     /**
-     * Towards one place.
+     * Returns the maximum datagram length for a destination given as ADDRESS:PORT.
      *
-     * @param configured bytes, or {@link #BY_NETWORK}.
-     * @param place      ADDRESS:PORT.
-     * @return bytes of a datagram.
+     * @param configured a length in bytes, or {@link #BY_NETWORK}.
      */
     public static int length(final int configured, final String place) {
         if (configured != BY_NETWORK) {
@@ -40,22 +38,15 @@ public final class Datagrams {
     }
 
     /**
-     * Towards one host.
+     * Returns the maximum datagram length for a destination host.
      *
-     * @param configured bytes, or {@link #BY_NETWORK}.
-     * @param host       its address.
-     * @return bytes of a datagram.
+     * @param configured a length in bytes, or {@link #BY_NETWORK}.
      */
     public static int length(final int configured, final InetAddress host) {
         return configured != BY_NETWORK ? configured : host.isLoopbackAddress() ? LOOPBACK_LENGTH : NETWORK_LENGTH;
     }
 
-    /**
-     * Towards any place.
-     *
-     * @param configured bytes, or {@link #BY_NETWORK}.
-     * @return the most bytes that a datagram may have.
-     */
+    /** Returns the largest datagram length that any destination can get under the configured value. */
     static int lengthMax(final int configured) {
         return configured == BY_NETWORK ? LOOPBACK_LENGTH : configured;
     }

@@ -13,21 +13,21 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Where an embedded media driver keeps its files: term buffers and counters that every message goes through and that need not survive it. On a disk,
- * write-back stalls whoever stores into them, so they belong into memory where there is a file system of it with room. A container has 64 MiB of it
- * unless it is told otherwise: then they lie on a disk.
+ * Chooses the directory for an embedded media driver's term buffers and counters. Every message passes through these files and they need not be
+ * durable. On a disk, write-back would stall the threads that write to them, so {@code /dev/shm} is preferred. If it is too small, as with a
+ * container's default of 64 MiB, the files go on disk.
  *
- * <p>Each driver that is started gets another directory, and what dead processes of the same user left is taken away before: see
- * {@link DriverLease}. Owner: one thread at a time.
+ * <p>Each driver start gets a new directory, after the directories left by the same user's dead processes have been deleted (see
+ * {@link DriverLease}). Not thread-safe.
  */
 public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
-    /** The memory file system that is looked for. */
+    /** The memory file system that is preferred for driver files. */
     public static final Path MEMORY = Path.of("/dev/shm");
-    /** Room there that a member wants. */
+    /** Free space that {@link #MEMORY} must have for a member to use it. */
     public static final long MEMBER_ROOM_BYTES = 512L << 20;
-    /** Room there that a client wants. */
+    /** Free space that {@link #MEMORY} must have for a client to prefer it. */
     public static final long CLIENT_ROOM_BYTES = 128L << 20;
-    /** The least that a driver can begin with. */
+    /** The minimum free space with which a driver can start. */
     private static final long ROOM_BYTES_MIN = 24L << 20;
 
     private final Path memory;
@@ -37,7 +37,7 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     private final String purpose;
     private DriverLease lease;
 
-    /** @param isShared others have directories of drivers on that disk as well. */
+    /** @param isShared true if other processes also keep driver directories under {@code disk}. */
     private DriverDirectory(final Path memory, final Path disk, final boolean isShared, final long roomBytes, final String purpose) {
         this.memory = memory;
         this.disk = disk;
@@ -47,10 +47,8 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     }
 
     /**
-     * For the driver of a member.
-     *
-     * @param dataDirectory of the member, locked by it; there the files are where memory has no room.
-     * @return asked for a directory whenever the driver is started.
+     * Creates the directory supplier for a member's driver. If {@code /dev/shm} is too small, it falls back to a subdirectory of the data directory,
+     * which the member must have locked.
      */
     public static DriverDirectory ofMember(final Path dataDirectory) {
         return ofMember(dataDirectory, MEMORY);
@@ -61,11 +59,10 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     }
 
     /**
-     * For a driver of somebody who has no directory of his own: in memory, or among the temporary files.
+     * Creates the directory supplier for a process without a data directory. It falls back to {@code java.io.tmpdir}.
      *
-     * @param purpose   for a person who looks at the lock.
-     * @param roomBytes wanted in memory.
-     * @return asked for a directory whenever the driver is started.
+     * @param purpose a description that is written into the lock file for operators.
+     * @param roomBytes the free space wanted in {@code /dev/shm}.
      */
     public static DriverDirectory temporary(final String purpose, final long roomBytes) {
         return temporary(purpose, roomBytes, MEMORY, Path.of(System.getProperty("java.io.tmpdir")));
@@ -76,10 +73,10 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     }
 
     /**
-     * A directory for a driver that is about to be started; the one before it ended.
+     * Returns the directory for a driver that is about to start. The previous driver must have stopped. The directory either does not exist yet or
+     * may be emptied.
      *
-     * @return it is not there yet, or what is in it can go.
-     * @throws EngineException where there is no room anywhere.
+     * @throws EngineException if no location has enough free space.
      */
     @Override
     public Path get() {
@@ -124,7 +121,7 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
         return file.isDirectory() && Files.isWritable(place) ? file.getUsableSpace() : 0;
     }
 
-    /** Once the driver has ended. */
+    /** Deletes the leased directory, if there is one. Call this after the driver has stopped. */
     @Override
     public void close() {
         if (lease != null) {
@@ -134,10 +131,8 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     }
 
     /**
-     * Where a member looks for a driver that somebody else runs, unless it is told.
-     *
-     * @param dataDirectory of the member.
-     * @return below {@code /dev/shm} where that can be written and has half a gigabyte of room, otherwise below the data directory.
+     * Returns the default directory in which a member looks for an external driver: under {@code /dev/shm} if that is writable and has 512 MiB free,
+     * otherwise under the data directory.
      */
     public static Path of(final Path dataDirectory) {
         if (room(MEMORY) < MEMBER_ROOM_BYTES) {

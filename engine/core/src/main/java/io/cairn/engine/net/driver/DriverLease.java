@@ -19,22 +19,26 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * That the directory of an embedded media driver is in use, said so that every process of this machine can tell, in whatever container it runs: a
- * file beside the directory that the kernel holds locked for as long as the process lives, however that ends. Process ids would not do: containers
- * that share a file system do not share those. Whoever starts takes away the directories whose lock nobody holds.
+ * Marks an embedded media driver's directory as in use, by an OS lock on a file next to it. The kernel releases the lock when the process ends, even
+ * by a crash, and each starting driver deletes the directories whose file is unlocked. Process ids would not work, because containers can share a
+ * file system without sharing process ids.
  *
- * <p>Interleavings. (1) The file gets its name when it is locked already, so that nobody finds it free while its owner starts. (2) Names are drawn at
- * random, so that no two processes want the same, and a name that was taken away never comes again. (3) A process that closes a file gives back its
- * locks on it however often it is open: the names say which process made them, and it leaves its own alone, whatever class loader asks.
+ * <p>Three rules prevent races:
+ * <ol>
+ * <li>The file is locked under a temporary name and then renamed, so no process can find it unlocked while its owner starts.
+ * <li>Names are random, so two processes never choose the same one and a deleted name is never reused.
+ * <li>Closing any descriptor of a file releases all of the process's locks on it. So each name identifies the process that created it, and a process
+ * never opens its own files during a sweep, even from another class loader.
+ * </ol>
  *
- * <p>Any thread.
+ * <p>Any thread may use this class.
  */
 public final class DriverLease implements AutoCloseable {
     private static final String PREFIX = "cairn-driver-";
     private static final String SUFFIX = ".lock";
-    /** Belongs to the user of this process. */
+    /** The owner of this path is the user that runs this process. */
     private static final Path SELF = Path.of("/proc/self");
-    /** The same for all class loaders of a process. */
+    /** A random id of this process. It is stored as a system property, so that all class loaders share it. */
     private static final String PROCESS = (String)System.getProperties()
         .computeIfAbsent(DriverLease.class.getName(), name -> UUID.randomUUID().toString().substring(0, 8));
 
@@ -48,22 +52,20 @@ public final class DriverLease implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** @return a directory that is not there yet, and that no other process will want. */
+    /** Returns a unique path for a new driver directory, without creating it. */
     static Path newDirectory(final Path parent) {
         return parent.resolve(PREFIX + PROCESS + "-" + UUID.randomUUID().toString().substring(0, 13));
     }
 
     /**
-     * Before the driver is started.
-     *
-     * @param directory of {@link DriverDirectory#get}.
-     * @return the lease; of nothing where the directory has another name, or its file system no locks.
+     * Locks a directory from {@link DriverDirectory#get}; call this before the driver starts. The lease does nothing if the directory does not have a
+     * generated name or its file system does not support locks.
      */
     public static DriverLease take(final Path directory) {
         return take(directory, "media driver");
     }
 
-    /** @param purpose for a person who looks into the file. */
+    /** @param purpose a description that is written into the lock file for operators. */
     static DriverLease take(final Path directory, final String purpose) {
         if (!directory.getFileName().toString().startsWith(PREFIX)) {
             return new DriverLease(directory, null, null);
@@ -78,7 +80,7 @@ public final class DriverLease implements AutoCloseable {
                 return new DriverLease(directory, file, lock);
             }
         } catch (final IOException ignore) {
-            // Nobody takes the directory away then, should this process be killed.
+            // Continue without a lease. The directory is then not cleaned up if this process is killed.
         }
         release(unnamed, lock);
         return new DriverLease(directory, null, null);
@@ -91,26 +93,22 @@ public final class DriverLease implements AutoCloseable {
                 lock.close();
             }
         } catch (final IOException ignore) {
-            // It ends with the process.
+            // The lock is released when the process exits.
         }
     }
 
-    /** Nothing any more: a directory is known by its lock from the beginning. */
+    /** Does nothing, because {@link #take(Path)} already marks the directory. */
     @Deprecated
     public void mark() {
-        // Kept for who calls it.
+        // Kept for compatibility.
     }
 
-    /**
-     * Take away what processes of the same user left beside this directory that are gone.
-     *
-     * @return the directories that went.
-     */
+    /** Deletes the sibling driver directories left by the same user's dead processes, and returns their paths. */
     public List<Path> sweep() {
         return sweep(directory.toAbsolutePath().getParent());
     }
 
-    /** @param parent of drivers' directories, and maybe of much else. */
+    /** Deletes the abandoned driver directories under {@code parent}, and leaves all other files alone. */
     static List<Path> sweep(final Path parent) {
         final List<Path> gone = new ArrayList<>();
         try (DirectoryStream<Path> locks = Files.newDirectoryStream(parent, PREFIX + "*" + SUFFIX)) {
@@ -124,7 +122,7 @@ public final class DriverLease implements AutoCloseable {
                 }
             }
         } catch (final IOException ignore) {
-            // There is no such place.
+            // The parent directory does not exist or cannot be read.
         }
         return gone;
     }
@@ -141,7 +139,10 @@ public final class DriverLease implements AutoCloseable {
         }
     }
 
-    /** One that is goes, under its lock. Another user's is never touched, even by one who may. */
+    /**
+     * Deletes the directory and returns true if its lock is free. Holds the lock while deleting. Skips other users' files, even if permissions would
+     * allow the deletion.
+     */
     private static boolean isAbandoned(final Path file, final Path candidate) {
         try {
             final UserPrincipal self = user();
@@ -158,19 +159,19 @@ public final class DriverLease implements AutoCloseable {
                 return isFree;
             }
         } catch (final IOException | OverlappingFileLockException ex) {
-            // Somebody else was faster, or it does not let itself be deleted.
+            // Another process deleted it first, or it cannot be deleted.
             return false;
         }
     }
 
-    /** Once the driver has ended: what it left of its directory goes as well. */
+    /** Deletes what remains of the directory and releases the lock. Call this after the driver has stopped. */
     @Override
     public void close() {
         if (lock != null) {
             try {
                 FileTrees.delete(directory);
             } catch (final IOException ignore) {
-                // Then its file stays, for the next one that starts.
+                // Keep the lock file, so that a later sweep retries the deletion.
                 return;
             }
             release(file, lock);

@@ -12,24 +12,23 @@ import org.agrona.concurrent.status.AtomicCounter;
 import java.io.File;
 
 /**
- * Makes the sockets of one embedded media driver: {@link ReceivingSocket} and {@link SendingSocket} in place of Aeron's own.
- *
- * <p>Owner: the driver's conductor.
+ * Creates the sockets of one embedded media driver, substituting {@link ReceivingSocket} and {@link SendingSocket} for Aeron's own endpoints. Owned
+ * by the driver's conductor thread.
  */
 final class DriverSockets {
     private final Gate gate;
-    /** Null where the driver has threads. */
+    /** Null unless the driver runs in invoker mode. */
     private final SocketWatch watch;
     private final PathFaults faults;
     private final SocketBuffers buffers;
     private final File directory;
-    /** Null without a secret. Used by the driver's sender. */
+    /** Writes admission tokens on the driver's sender thread. Null if there is no shared secret. */
     private final AdmissionToken token;
-    /** Null where sockets cannot be shared. */
+    /** Null if this Aeron version does not allow sockets to be shared. */
     private final ControlFrameQueue controlFrames;
     private final ReceivingSocket[] shared = new ReceivingSocket[SharedSockets.COUNT];
     private final PendingSetups pending = new PendingSetups();
-    /** Set before a member opens a port; 0 on a client. */
+    /** The member's first port, set before it opens any port; 0 on a client. */
     private volatile int basePort;
     private volatile int mtuLength;
 
@@ -56,18 +55,18 @@ final class DriverSockets {
             .sendChannelEndpointSupplier(this::newSendingSocket);
     }
 
-    /** Any thread. */
+    /** Sets the member's first port and configured MTU. Any thread may call this. */
     void onMember(final int firstPort, final int configuredMtuLength) {
         basePort = firstPort;
         mtuLength = configuredMtuLength;
     }
 
-    /** Any thread. */
+    /** Any thread may call this. */
     PendingSetups pendingSetups() {
         return pending;
     }
 
-    /** Any thread. */
+    /** Returns true if publications can send through a subscription's socket. Any thread may call this. */
     boolean canShare() {
         return controlFrames != null;
     }

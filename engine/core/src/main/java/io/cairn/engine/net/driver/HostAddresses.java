@@ -14,33 +14,31 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Where hosts are, for threads that must not wait. A name server that does not answer takes seconds each time, and a thread that carries messages
- * would carry none meanwhile: names are looked up elsewhere, each by one thread at a time, so that none waits for another. Whoever asks is told what
- * was found last; asking is what has a name looked up again, a second later at the earliest, so who is not reached is found where it went.
+ * A non-blocking DNS cache for threads that carry messages. An unresponsive name server blocks each lookup for seconds, so lookups run on background
+ * threads, one for each name. A caller gets the last known address. Its call also starts a refresh, at most once a second, so a host that has moved
+ * is found again.
  *
- * <p>What was known stays known when a name server has no answer, and an address stays while it is among those that a name has.
+ * <p>A failed lookup keeps the cached address. So does a successful one, if the cached address is still among the name's addresses.
  *
- * <p>Any thread. The threads that look up end by themselves.
+ * <p>Thread-safe. Idle lookup threads exit by themselves.
  */
 public final class HostAddresses {
     private static final int THREADS_MAX = 64;
     private static final long IDLE_S = 10;
     private static final long AGAIN_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The name server, or what stands for it. */
+    /** Resolves host names. Tests substitute their own implementation. */
     @FunctionalInterface
     public interface Lookup {
         /**
-         * May take long.
+         * Returns at least one address for the host name. May block for a long time.
          *
-         * @param host a name.
-         * @return its addresses, at least one.
-         * @throws UnknownHostException when it has none, or nobody can say.
+         * @throws UnknownHostException if the name has no address or the name server does not answer.
          */
         InetAddress[] find(String host) throws UnknownHostException;
     }
 
-    /** What is known of one name. Whoever changed {@code looking} to true writes the rest. */
+    /** The cache entry of one name. Only the lookup that set {@code looking} to true writes the other fields. */
     private static final class Host {
         private volatile InetAddress address;
         private volatile boolean looking;
@@ -52,10 +50,7 @@ public final class HostAddresses {
     private final Map<String, Host> hosts = new ConcurrentHashMap<>();
     private final ThreadPoolExecutor threads;
 
-    /**
-     * @param lookup finds addresses.
-     * @param clock  monotonic.
-     */
+    /** Creates an empty cache. The clock must be monotonic. */
     public HostAddresses(final Lookup lookup, final NanoClock clock) {
         this.lookup = lookup;
         this.clock = clock;
@@ -66,12 +61,7 @@ public final class HostAddresses {
         });
     }
 
-    /**
-     * Without waiting.
-     *
-     * @param endpoint HOST:PORT, which makes sense.
-     * @return the same with the host's address; null while that is not known.
-     */
+    /** Converts a valid HOST:PORT to ADDRESS:PORT without blocking. Returns null while the host is unresolved. */
     public String place(final String endpoint) {
         final String name = Endpoints.host(endpoint);
         if (Endpoints.isAddress(name)) {
@@ -83,7 +73,7 @@ public final class HostAddresses {
             try {
                 threads.execute(() -> lookUp(name, host));
             } catch (final RejectedExecutionException | OutOfMemoryError ex) {
-                // No thread is to be had: whoever asks again tries again.
+                // No lookup thread is available. The next call tries again.
                 host.looking = false;
             }
         }
@@ -91,10 +81,9 @@ public final class HostAddresses {
     }
 
     /**
-     * For who may wait: a member that starts, for its own name.
+     * Like {@link #place(String)}, but blocks for the lookup if no address is cached. A starting member uses it for its own name.
      *
-     * @param endpoint HOST:PORT, which makes sense.
-     * @return the same with the host's address; null when nobody knows it.
+     * @return ADDRESS:PORT, or null if the host cannot be resolved.
      */
     public String awaitPlace(final String endpoint) {
         final String name = Endpoints.host(endpoint);
@@ -108,12 +97,12 @@ public final class HostAddresses {
         return place(host, endpoint);
     }
 
-    /** @return an instance with the same name server that knows no address. */
+    /** Returns a new, empty cache that uses the same resolver. */
     HostAddresses emptyCopy() {
         return new HostAddresses(lookup, clock);
     }
 
-    /** Ends the threads now, or when their name server answers. Known addresses stay. */
+    /** Stops the lookup threads; a running lookup finishes first. Cached addresses remain available. */
     public void close() {
         threads.shutdown();
     }
@@ -130,9 +119,9 @@ public final class HostAddresses {
                 host.address = found[0];
             }
         } catch (final UnknownHostException | RuntimeException ex) {
-            // It stays where it was, or unknown; somebody will ask again.
+            // Keep the cached address, if there is one. A later call retries the lookup.
         } finally {
-            // Zero means never.
+            // Set the low bit, because 0 means that no lookup has run.
             host.lookedNs = clock.nanoTime() | 1;
             host.looking = false;
         }

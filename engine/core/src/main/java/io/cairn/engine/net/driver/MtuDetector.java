@@ -3,17 +3,17 @@ package io.cairn.engine.net.driver;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a path that drops long datagrams from one that loses datagrams of any length, or all of them. While the receiver asks for retransmissions,
- * the sender sends pairs of probes: one as long as its longest datagram, then a short one. {@link #PAIRS} replies to short probes without one to a
- * long probe mean that the path MTU is too small. With 10 % random loss that happens once in 10<sup>11</sup> pairs.
+ * Distinguishes a path that drops long datagrams from one that loses datagrams of any length. While the receiver asks for retransmissions, the sender
+ * sends pairs of probes: one as long as its longest datagram, then a short one. {@link #PAIRS} replies to short probes with no reply to a long one
+ * mean that the path MTU is too small. With 10 % random loss, a false alarm occurs once in 10<sup>11</sup> pairs.
  *
- * <p>Owner: the driver's sender.
+ * <p>Owned by the driver's sender thread.
  */
 final class MtuDetector {
     static final int PAIRS = 12;
     static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** After so long without a NAK the path may have changed. */
+    /** After this long without a NAK, earlier probe replies are discarded, because the path may have changed. */
     private static final long STALE_NS = TimeUnit.SECONDS.toNanos(5);
 
     private int longestLength;
@@ -25,7 +25,7 @@ final class MtuDetector {
         longestLength = Math.max(longestLength, length);
     }
 
-    /** @return the length of the long probe of a pair that is to be sent now; 0 for none. */
+    /** Returns the length of the long probe if a pair of probes is due, otherwise 0. */
     int onNak(final long nowNs) {
         if (longestLength <= Datagrams.LENGTH_MIN || hasProbed && nowNs - probedNs < INTERVAL_NS) {
             return 0;
@@ -42,7 +42,7 @@ final class MtuDetector {
         shortReplies = probeLength > ProbeDescriptor.LENGTH_MIN ? 0 : Math.min(PAIRS, shortReplies + 1);
     }
 
-    /** @return the length of the datagrams that the path drops; 0 if there is no evidence that it does. */
+    /** Returns the datagram length that the path drops, or 0 if there is no evidence of that. */
     int droppedLength() {
         return shortReplies == PAIRS ? longestLength : 0;
     }

@@ -3,27 +3,26 @@ package io.cairn.engine.net.driver;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides which of Aeron's NAKs are sent, and how much they ask for. Aeron's own policy suits a LAN and fails over a long round trip:
- *
+ * Decides which of Aeron's NAKs are sent, and how many bytes they request. Aeron's own policy suits a LAN but fails over a long round trip:
  * <ul>
- * <li>It repeats a NAK every 100 µs, and the sender retransmits the whole gap every 10 ms. After a burst has overflowed a router's queue, the copies
- * keep that queue full. Here repeats back off exponentially, and a NAK asks for at most {@link #LENGTH_MAX}.
- * <li>It repairs one gap per round trip, and an overflow leaves hundreds. Here, if the previous gap was close by and slow to repair, the NAK asks for
- * {@link #LENGTH_MAX}, which covers the gaps that follow.
+ * <li>It repeats a NAK every 100 µs, and the sender retransmits the entire gap every 10 ms. After a burst has overflowed a router's queue, the copies
+ * keep that queue full. Here, repeats back off exponentially and a NAK requests at most {@link #LENGTH_MAX}.
+ * <li>It repairs one gap per round trip, and an overflow leaves hundreds. Here, if the previous gap was nearby and slow to repair, the NAK requests
+ * {@link #LENGTH_MAX}, which covers the following gaps too.
  * </ul>
  *
- * <p>Sessions are hashed to a fixed table; two that collide while both have gaps only get fewer NAKs suppressed. Owner: the driver's receiver.
+ * <p>Sessions are hashed into a fixed table; a collision only means that fewer NAKs are suppressed. Owned by the driver's receiver thread.
  */
 final class NakPolicy {
     static final int LENGTH_MAX = 64 << 10;
     static final long DELAY_MIN_NS = TimeUnit.MICROSECONDS.toNanos(500);
     static final long DELAY_MAX_NS = TimeUnit.MILLISECONDS.toNanos(64);
 
-    /** The delay has grown to this when a repair has taken about half as long. */
+    /** A gap counts as slow to repair once its NAK backoff has reached this value, which takes about half this time or more. */
     private static final long SLOW_NS = TimeUnit.MILLISECONDS.toNanos(8);
     private static final int SLOTS = 64;
 
-    /** The latest gap of a session. */
+    /** The most recent gap of one Aeron session, and its NAK backoff. */
     private static final class Gap {
         private int sessionId;
         private int termId;
@@ -41,7 +40,7 @@ final class NakPolicy {
         }
     }
 
-    /** @return the length to ask for now; 0 to send no NAK. */
+    /** Returns how many bytes the NAK for this gap should request, or 0 to suppress the NAK. */
     int onGap(final int sessionId, final int termId, final int termOffset, final int length, final long nowNs) {
         final Gap gap = gaps[sessionId & SLOTS - 1];
         final boolean isSameTerm = gap.sessionId == sessionId && gap.termId == termId;

@@ -9,15 +9,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The network paths that were recently found to drop long datagrams. Each is reported to the error handler when it is found, and forgotten when it
- * has not been confirmed for a while. Written by the driver's sender and receiver, read by any thread. Times are those of {@link System#nanoTime}.
+ * Records the network paths that were recently found to drop long datagrams. A new fault is reported to the error handler, and expires unless it is
+ * confirmed again. The driver's sender and receiver threads write, and any thread may read. Times come from {@link System#nanoTime}.
  */
 public final class PathFaults {
-    /** Longer than a stalled link between members takes to be rebuilt and to stall again. */
+    /** How long a fault is remembered. This is longer than a stalled link between members takes to be rebuilt and stall again. */
     private static final long MEMORY_NS = TimeUnit.SECONDS.toNanos(20);
     private static final int PATHS_MAX = 256;
 
-    /** Who is at the other end of a path. */
+    /** Whether a path connects two members or a member and a client, which determines the remedy. */
     enum Kind {
         MEMBER_TO_MEMBER("lower cluster.mtu on all members"),
         WITH_CLIENT("lower the client's MTU (--mtu, CairnClientContext.mtu)");
@@ -53,21 +53,14 @@ public final class PathFaults {
     }
 
     /**
-     * Allocates nothing.
-     *
-     * @param peer    a socket at the other end.
-     * @param sinceNs earliest time of interest.
-     * @return cause and remedy if the path was found to drop long datagrams since then; otherwise null.
+     * Returns the cause and remedy if the path to the peer was found to drop long datagrams after {@code sinceNs}, otherwise null. Does not allocate.
      */
     public String find(final InetSocketAddress peer, final long sinceNs) {
         final Fault fault = faults.get(peer);
         return fault != null && fault.confirmedNs - sinceNs > 0 ? fault.text : null;
     }
 
-    /**
-     * @param nowNs monotonic time.
-     * @return cause and remedy for a faulty path to another member; empty if there is none.
-     */
+    /** Returns the cause and remedy of a faulty path to another member, or an empty string if there is none. */
     public String betweenMembers(final long nowNs) {
         return faults.values().stream()
             .filter(fault -> fault.kind == Kind.MEMBER_TO_MEMBER && nowNs - fault.confirmedNs <= MEMORY_NS)

@@ -11,20 +11,18 @@ import java.net.SocketTimeoutException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Measures the network path to one port of a member with {@linkplain ProbeDescriptor probes}. Blocks, for a bounded time. Owner: one thread.
- */
+/** Measures the network path to one port of a member with {@linkplain ProbeDescriptor probes}. Calls block for a bounded time. Not thread-safe. */
 public final class PathProbe implements AutoCloseable {
     private static final int ATTEMPTS = 6;
     private static final int FIRST_TIMEOUT_MS = 300;
     private static final int TIMEOUT_MIN_MS = 50;
 
     /**
-     * What a member replied.
+     * A member's reply to a short probe.
      *
-     * @param roundTripNs of one short probe.
-     * @param mtuLength   longest datagram that the member sends to this machine.
-     * @param buffers     of the member's sockets.
+     * @param roundTripNs the round-trip time of the probe.
+     * @param mtuLength the longest datagram that the member sends to this machine.
+     * @param buffers the member's socket buffer sizes.
      */
     public record Reply(long roundTripNs, int mtuLength, SocketBuffers buffers) {
     }
@@ -36,16 +34,18 @@ public final class PathProbe implements AutoCloseable {
     private int id = ThreadLocalRandom.current().nextInt();
 
     /**
-     * @param target a port of a member.
-     * @throws IOException when no socket can be opened.
+     * Opens a socket for probing one of a member's ports.
+     *
+     * @throws IOException if the socket cannot be opened.
      */
     public PathProbe(final InetSocketAddress target) throws IOException {
         this.target = target;
     }
 
     /**
-     * @return the member's reply to a short probe; null if there is none.
-     * @throws IOException when this machine cannot send to the member.
+     * Sends a short probe and returns the member's reply, or null if it does not answer.
+     *
+     * @throws IOException if this machine cannot send to the member.
      */
     public Reply ping() throws IOException {
         final long roundTripNs = echo(ProbeDescriptor.LENGTH_MIN, FIRST_TIMEOUT_MS);
@@ -53,10 +53,12 @@ public final class PathProbe implements AutoCloseable {
     }
 
     /**
-     * @param lengthMax longest datagram of interest.
-     * @param reply     to {@link #ping}.
-     * @return the longest datagram, a multiple of 32, that gets to the member and back.
-     * @throws IOException when this machine cannot send to the member.
+     * Finds, by binary search, the longest datagram that reaches the member and comes back.
+     *
+     * @param lengthMax the upper bound of the search.
+     * @param reply the result of {@link #ping}, whose round-trip time sets the timeout.
+     * @return the length in bytes, a multiple of 32.
+     * @throws IOException if this machine cannot send to the member.
      */
     public int longestDatagram(final int lengthMax, final Reply reply) throws IOException {
         final int timeoutMs = TIMEOUT_MIN_MS + 2 * (int)TimeUnit.NANOSECONDS.toMillis(reply.roundTripNs());
@@ -72,7 +74,7 @@ public final class PathProbe implements AutoCloseable {
         return passes * Datagrams.LENGTH_UNIT;
     }
 
-    /** @return the round-trip time; -1 if no attempt was answered. A late reply to an earlier attempt counts. */
+    /** Returns the round-trip time of an echo probe, or -1 if no attempt was answered. A late reply to an earlier attempt counts. */
     private long echo(final int length, final int timeoutMs) throws IOException {
         final int firstId = id;
         final long[] sentNs = new long[ATTEMPTS];

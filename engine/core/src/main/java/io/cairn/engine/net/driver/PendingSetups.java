@@ -7,23 +7,26 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the client's thread and its embedded driver tell each other about streams that a member has not admitted yet. A member has few slots for
- * unauthenticated streams. When many clients connect at once, each must keep waiting for a slot with one stream, and must not leave behind
- * abandoned streams that take slots. Thread safe.
+ * State that a client's thread shares with its embedded driver, about streams that a member has not admitted yet. A member has few slots for
+ * unauthenticated streams. When many clients connect at once, each must keep waiting for a slot with a single stream, and must not leave abandoned
+ * streams that occupy slots. Thread-safe.
  */
 public final class PendingSetups {
-    /** Several of the setups that a publication repeats every 100 ms. */
+    /** How long a "busy" reply stays valid. It spans several setup frames, which a publication repeats every 100 ms. */
     private static final long BUSY_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final Set<Integer> abandoned = ConcurrentHashMap.newKeySet();
     private final Map<InetSocketAddress, Long> busySinceNs = new ConcurrentHashMap<>();
 
-    /** Called before a publication that is not connected is closed. The driver would otherwise repeat its setup for some seconds. */
+    /**
+     * Suppresses the setup frames of an unconnected publication that is about to be closed. The driver would otherwise repeat them for several
+     * seconds.
+     */
     public void abandon(final int sessionId) {
         abandoned.add(sessionId);
     }
 
-    /** @return true if that member has just answered a setup with "no slot now". */
+    /** Returns true if the member recently replied that it has no free slot for a new stream. */
     public boolean isBusy(final InetSocketAddress member) {
         final Long sinceNs = busySinceNs.get(member);
         return sinceNs != null && System.nanoTime() - sinceNs < BUSY_NS;
@@ -37,7 +40,7 @@ public final class PendingSetups {
         busySinceNs.put(member, System.nanoTime());
     }
 
-    /** The driver has removed a publication to that member. */
+    /** Cleans up after the driver has removed a publication to the member. */
     void onRemoved(final int sessionId, final InetSocketAddress member) {
         abandoned.remove(sessionId);
         if (!isBusy(member)) {

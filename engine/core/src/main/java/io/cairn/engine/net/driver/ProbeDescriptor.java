@@ -7,8 +7,8 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * A datagram that tests whether a network path carries datagrams of its length, and the reply. Both have the frame type that Aeron leaves to
- * extensions, so an older or external media driver ignores them. A reply is never longer than its probe and is never answered. Little-endian.
+ * The layout of a path MTU probe and its reply. A probe tests whether the path carries datagrams of its length. Both use Aeron's extension frame
+ * type, so an older or external media driver ignores them. A reply is never longer than its probe and is never answered. Little-endian.
  *
  * <pre>
  *   0        4         5      6      8    12            16              20    24        28        32
@@ -17,14 +17,14 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   +--------+---------+------+------+----+-------------+---------------+-----+---------+---------+---------
  * </pre>
  *
- * The sender sets {@code droppedLength} once it knows that the path drops datagrams of that length. The receiver fills in the last three fields.
+ * <p>The sender sets {@code droppedLength} once it knows that the path drops datagrams of that length. The receiver fills in the last three fields.
  */
 final class ProbeDescriptor {
-    /** Length without padding. */
+    /** Length of a probe without padding, in bytes. */
     static final int LENGTH_MIN = 32;
-    /** Asks for a reply of {@link #LENGTH_MIN}, which tests one direction. */
+    /** A probe that requests a reply of {@link #LENGTH_MIN} bytes, and so tests only the outbound direction. */
     static final int PROBE = 1;
-    /** Asks for a reply of the same length, which tests both. */
+    /** A probe that requests a reply of its own length, and so tests both directions. */
     static final int ECHO = 2;
     static final int REPLY = 3;
 
@@ -45,7 +45,7 @@ final class ProbeDescriptor {
         datagram.putInt(DROPPED_LENGTH_OFFSET, droppedLength, LITTLE_ENDIAN);
     }
 
-    /** Turns a probe into its reply, in place. @return the length of the reply. */
+    /** Turns a probe into its reply in place, and returns the reply's length. */
     static int encodeReply(final MutableDirectBuffer probe, final int length, final int mtuLength, final SocketBuffers buffers) {
         final int replyLength = kind(probe, length) == ECHO ? length : LENGTH_MIN;
         encodeHeader(probe, REPLY, replyLength);
@@ -62,7 +62,7 @@ final class ProbeDescriptor {
         datagram.putShort(HeaderFlyweight.TYPE_FIELD_OFFSET, (short)HeaderFlyweight.HDR_TYPE_EXT, LITTLE_ENDIAN);
     }
 
-    /** @return the kind; 0 for a datagram that is neither probe nor reply. */
+    /** Returns {@link #PROBE}, {@link #ECHO} or {@link #REPLY}, or 0 if the datagram is not a probe frame. */
     static int kind(final DirectBuffer datagram, final int length) {
         final boolean isProbe = length >= LENGTH_MIN && datagram.getInt(0, LITTLE_ENDIAN) == length &&
             datagram.getShort(HeaderFlyweight.TYPE_FIELD_OFFSET, LITTLE_ENDIAN) == (short)HeaderFlyweight.HDR_TYPE_EXT;

@@ -6,17 +6,17 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
 /**
- * Answers {@linkplain ProbeDescriptor probes}, from anybody, without keeping state. Owner: the driver's receiver.
+ * Answers {@linkplain ProbeDescriptor probes} from any sender, without keeping state. Runs on the driver's receiver thread.
  *
- * @param mtuLength as configured.
- * @param buffers   of this driver's sockets.
- * @param faults    on a client, where a member's finding about the path is recorded; null on a member, which relies on its own findings only.
+ * @param mtuLength the configured datagram length.
+ * @param buffers this driver's socket buffer sizes.
+ * @param faults where a client records path faults that a member reports; null on a member, which trusts only its own probes.
  */
 record ProbeResponder(int mtuLength, SocketBuffers buffers, PathFaults faults) {
     /**
-     * @param probe  in the receiver's buffer, which is overwritten.
-     * @param isPeer whether this driver has a publication to the sender.
-     * @return the reply, ready to be sent.
+     * Overwrites the probe in the receive buffer with its reply, and returns the buffer ready to send.
+     *
+     * @param isPeer true if this driver has a publication to the probe's sender.
      */
     ByteBuffer reply(final UnsafeBuffer probe, final int length, final InetSocketAddress sender, final boolean isPeer, final long nowNs) {
         if (faults != null && isPeer && ProbeDescriptor.droppedLength(probe) > 0) {

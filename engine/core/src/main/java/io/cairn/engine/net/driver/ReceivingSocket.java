@@ -21,15 +21,16 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A socket that an embedded media driver receives from: it wakes the thread that invokes the driver, and hands on only what its gate lets through.
- * It answers probes. If it is {@linkplain SharedSockets shared}, it passes control frames to the publications that send through it.
+ * A receive endpoint of an embedded media driver. It passes on only the datagrams that its {@link PortGate} admits, answers probes, and wakes the
+ * thread that invokes the driver. If it is {@linkplain SharedSockets shared}, it also forwards control frames to the publications that send through
+ * it.
  *
- * <p>Owner: the driver's receiver.
+ * <p>Owned by the driver's receiver thread.
  */
 final class ReceivingSocket extends ReceiveChannelEndpoint {
-    /** Null where the driver has threads. */
+    /** Null unless the driver runs in invoker mode. */
     private final SocketWatch watch;
-    /** Null where everybody is let in. */
+    /** Null if this port admits every stream. */
     private final PortGate gate;
     private final ProbeResponder probes;
     /** Null unless this socket is shared. */
@@ -65,17 +66,17 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         }
     }
 
-    /** Conductor. */
+    /** Registers an endpoint that sends through this socket. Called by the driver's conductor. */
     void attach(final SendingSocket sender) {
         senders.put(sender.peer(), sender);
     }
 
-    /** Conductor. */
+    /** Unregisters an endpoint that sent through this socket. Called by the driver's conductor. */
     void detach(final SendingSocket sender) {
         senders.remove(sender.peer(), sender);
     }
 
-    /** Publications still send through a shared socket after its last subscription is closed. */
+    /** Keeps a shared socket open after its last subscription closes, because publications still send through it. */
     @Override
     public boolean shouldBeClosed() {
         return controlFrames == null && super.shouldBeClosed();
@@ -87,7 +88,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         if (type != HeaderFlyweight.HDR_TYPE_SM && type != HeaderFlyweight.HDR_TYPE_NAK && type != HeaderFlyweight.HDR_TYPE_EXT) {
             return;
         }
-        // Like a connected socket, a publication hears only the address that it sends to.
+        // As with a connected socket, a publication receives control frames only from the address that it sends to.
         final SendingSocket sender = senders.get(source);
         final int kind = ProbeDescriptor.kind(datagram, length);
         if (kind == ProbeDescriptor.PROBE || kind == ProbeDescriptor.ECHO) {

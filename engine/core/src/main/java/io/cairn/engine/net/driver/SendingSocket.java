@@ -17,17 +17,17 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
 /**
- * The way from an embedded media driver to one destination, through a socket of its own or a {@linkplain SharedSockets shared} one. It shows an
- * {@link AdmissionToken} whenever it asks for a stream, and probes the path MTU while datagrams are being lost. Owner: the driver's sender.
+ * A send endpoint of an embedded media driver for one destination, which uses its own socket or a {@linkplain SharedSockets shared} one. It appends
+ * an {@link AdmissionToken} to each setup frame, and probes the path MTU while datagrams are being lost. Owned by the driver's sender thread.
  */
 final class SendingSocket extends SendChannelEndpoint {
     private static final int SETUP_LENGTH = SetupFlyweight.HEADER_LENGTH;
-    /** So many setups are said again as soon as a ticket comes. The driver repeats the others by itself, a tenth of a second later. */
+    /** How many recent setup frames are kept, to be resent as soon as a ticket arrives. The driver resends any others after 100 ms. */
     private static final int REMEMBERED = 4;
 
-    /** Null without a secret. */
+    /** Writes admission tokens. Null if there is no shared secret. */
     private final AdmissionToken pass;
-    /** Null where this endpoint uses its own socket. */
+    /** The socket to send through, or null if this endpoint uses its own. */
     private final ReceivingSocket shared;
     private final PathFaults faults;
     private final InetSocketAddress peer;
@@ -64,7 +64,7 @@ final class SendingSocket extends SendChannelEndpoint {
         return peer;
     }
 
-    /** Aeron registers every endpoint with a selector, so one that sends through a shared socket opens its own too, and leaves it unused. */
+    /** Opens a socket even if this endpoint sends through a shared one, because Aeron registers every endpoint with a selector. */
     @Override
     public void openChannel() {
         super.openChannel();

@@ -11,13 +11,14 @@ import java.net.InetAddress;
 /**
  * Names the sockets that carry both directions of a connection between a client and a member.
  *
- * <p>Aeron gives every publication a socket of its own, so replies would reach a client as a new flow, which NAT and stateful firewalls drop. (Its
+ * <p>Aeron gives every publication its own socket, so replies would reach a client as a new flow, which NAT and stateful firewalls drop. (Aeron's
  * response channels avoid that, but need a second port on the member.) Here a publication sends through the socket of a subscription instead: a
- * member replies from its client port, and a client sends requests from the socket on which it receives. The network sees one UDP flow per client
- * and member. The frames are Aeron's own, so either end may be an older version or an external driver.
+ * member replies from its client port, and a client sends requests from the socket on which it receives. The network sees one UDP flow per client and
+ * member. The frames are Aeron's own, so either end may be an older version or an external driver.
  *
- * <p>A shared socket has a number: 0 for a member's client port, and on a client one for each address family, loopback or not. The subscription's
- * channel carries the number as its tag, the publication's channel in its alias. A shared socket stays open as long as its driver.
+ * <p>Each shared socket has a number. A member's client port is 0. A client has 1 to 4, for IPv4 and IPv6, each with and without loopback. The
+ * subscription's channel carries the number as its tag, and the publication's channel carries it in its alias. A shared socket stays open as long as
+ * its driver.
  */
 public final class SharedSockets {
     static final int NONE = -1;
@@ -29,17 +30,17 @@ public final class SharedSockets {
     private SharedSockets() {
     }
 
-    /** @return the alias of a member's publication that sends from its client port. */
+    /** Returns the channel alias that makes a member's publication send from its client port. */
     public static String replyAlias() {
         return ALIAS + CLIENT_PORT;
     }
 
-    /** @return the alias of a client's publication that sends from the socket of {@link #replyChannel}. */
+    /** Returns the channel alias that makes a client's publication send from the socket of {@link #replyChannel}. */
     public static String requestAlias(final InetAddress member) {
         return ALIAS + numberFor(member);
     }
 
-    /** @return the channel on which a client receives from that member. */
+    /** Returns the channel on which a client receives replies from the member. */
     public static String replyChannel(final InetAddress member) {
         final boolean isIpv6 = member instanceof Inet6Address;
         final String local = member.isLoopbackAddress() ? isIpv6 ? "::1" : "127.0.0.1" : isIpv6 ? "::" : "0.0.0.0";
@@ -51,7 +52,7 @@ public final class SharedSockets {
         return 1 + (member instanceof Inet6Address ? 2 : 0) + (member.isLoopbackAddress() ? 1 : 0);
     }
 
-    /** @return the number of the socket through which a publication sends, or {@link #NONE}. */
+    /** Returns the number of the shared socket through which a publication sends, or {@link #NONE}. */
     static int numberOfPublication(final UdpChannel channel) {
         final String alias = channel.channelUri().get(CommonContext.ALIAS_PARAM_NAME, "");
         return alias.startsWith(ALIAS) ? Integer.parseInt(alias.substring(ALIAS.length())) : NONE;

@@ -1,16 +1,10 @@
 package io.cairn.engine.net.driver;
 
-/**
- * How a thread waits that runs the media driver itself: what other threads have for it wakes it, and so does a message.
- */
+/** Lets a thread that runs the media driver in invoker mode sleep until a datagram arrives or another thread wakes it. */
 public interface Sleeper {
-    /**
-     * By that thread.
-     *
-     * @param maxNs longest time to be away.
-     */
+    /** Sleeps for at most about {@code maxNs}. Only the thread that invokes the driver may call this. */
     void sleep(long maxNs);
 
-    /** By any other thread: the sleep that goes on now, or the next one, ends at once. */
+    /** Ends the current sleep, or the next one if the thread is awake. Any thread may call this. */
     void wake();
 }

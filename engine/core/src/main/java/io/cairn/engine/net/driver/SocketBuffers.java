@@ -9,14 +9,14 @@ import java.nio.channels.DatagramChannel;
  * The sizes of the UDP socket buffers that the operating system grants. A media driver that asks for more prints warnings, and advertises a receive
  * window that its socket cannot hold.
  *
- * @param receiveBytes SO_RCVBUF, which is also the largest receive window of each stream.
- * @param sendBytes    SO_SNDBUF.
+ * @param receiveBytes the value of SO_RCVBUF, which is also the largest receive window of each stream.
+ * @param sendBytes the value of SO_SNDBUF.
  */
 public record SocketBuffers(int receiveBytes, int sendBytes) {
-    /** The size that is requested for both. */
+    /** The size requested for both the send buffer and the receive buffer. */
     public static final int WANTED_BYTES = 2 << 20;
 
-    /** @return what this machine grants, up to {@link #WANTED_BYTES}. */
+    /** Returns the buffer sizes that this machine grants, up to {@link #WANTED_BYTES}. */
     public static SocketBuffers granted() {
         try (DatagramChannel socket = DatagramChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_RCVBUF, WANTED_BYTES).setOption(StandardSocketOptions.SO_SNDBUF, WANTED_BYTES);
@@ -28,12 +28,12 @@ public record SocketBuffers(int receiveBytes, int sendBytes) {
         }
     }
 
-    /** @return whether the operating system granted less than was requested. */
+    /** Returns true if the operating system granted less than was requested. */
     public boolean isLimited() {
         return receiveBytes < WANTED_BYTES || sendBytes < WANTED_BYTES;
     }
 
-    /** @return the command that lifts the limits. */
+    /** Returns the {@code sysctl} command that raises the limits. */
     public String remedy() {
         return "sysctl -w" + (receiveBytes < WANTED_BYTES ? " net.core.rmem_max=" + WANTED_BYTES : "") +
             (sendBytes < WANTED_BYTES ? " net.core.wmem_max=" + WANTED_BYTES : "");

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sleeps until one of the sockets that an invoked media driver receives from has something, so that its thread takes no time while nothing comes and
- * is there at once when something does. The driver reads the sockets itself, and never waits at them: each is known to a selector of its own and to
- * this one. Owner: the thread that invokes the driver; any other may wake it.
+ * Sleeps until a receive socket of a media driver in invoker mode is readable, so that the thread uses no CPU while idle and still reacts
+ * immediately. The driver reads the sockets itself without blocking; each socket is registered both with the driver's selector and with this one.
+ * Owned by the thread that invokes the driver, and any thread may wake it.
  */
 final class SocketWatch implements Sleeper, AutoCloseable {
     private static final Consumer<SelectionKey> LOOK = key -> { };
@@ -52,7 +52,7 @@ final class SocketWatch implements Sleeper, AutoCloseable {
         selector.wakeup();
     }
 
-    /** The place of a socket is free once every selector has let go of it. */
+    /** Deregisters closed sockets. The JDK frees a socket's port only after every selector has deregistered it. */
     void forgetClosed() {
         try {
             if (selector.isOpen()) {

@@ -7,7 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The datagram that gives a sender the ticket for its passes. It is shorter than what it answers, and of the type that Aeron leaves to extensions.
+ * The layout of the datagram that gives a sender the ticket for its admission tokens. It uses Aeron's extension frame type, and is shorter than the
+ * setup frame that it answers, so it cannot amplify a flood.
  *
  * <pre>
  *   0        4         5       6      8        16
@@ -18,7 +19,7 @@ import java.nio.ByteOrder;
  */
 final class TicketDescriptor {
     static final int LENGTH = 16;
-    /** In place of a ticket: the port has no slot for an unauthenticated stream now. */
+    /** The ticket value that means that the port currently has no slot for an unauthenticated stream. */
     static final long BUSY = 0;
 
     private static final int TICKET_OFFSET = 8;
@@ -27,7 +28,7 @@ final class TicketDescriptor {
     private TicketDescriptor() {
     }
 
-    /** @return the buffer, ready to be sent. */
+    /** Encodes a ticket, and returns the buffer ready to send. */
     static ByteBuffer encode(final ByteBuffer buffer, final long ticket) {
         return buffer.clear().order(ByteOrder.LITTLE_ENDIAN).putLong(HEADER).putLong(ticket).flip();
     }

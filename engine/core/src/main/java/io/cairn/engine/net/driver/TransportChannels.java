@@ -14,34 +14,34 @@ import java.net.InetAddress;
 import java.security.SecureRandom;
 
 /**
- * Where each member is to be found: the channels and streams of Aeron. A member has ten UDP ports from its base port on; between members inside one
- * driver everything is shared memory instead, told apart by stream.
+ * Maps each member to its Aeron channels and stream ids. A member has ten UDP ports, starting at its base port. Members that share one driver use
+ * shared memory (IPC) instead, and are distinguished by stream id.
  *
  * <pre>
  *   base + 0 clients | + 1 control | + 2 log | + 3 snapshot | + 4 … + 9 reserved
  * </pre>
  *
- * <p>Owner: written before it is used, and by the Sequencer's thread where members change.
+ * <p>Set up before first use. After that, only the Sequencer thread modifies it, when the membership changes.
  */
 public final class TransportChannels {
-    /** Ports that a member may use, from its base port on. */
+    /** Number of consecutive ports reserved for a member, starting at its base port. */
     public static final int PORTS = 10;
 
-    /** Bytes of a fragment between clients and members over shared memory, where no network limits it. */
+    /** Fragment length between clients and members over shared memory, in bytes. */
     public static final int SHARED_MEMORY_MTU = 16 * 1024;
     /**
-     * Bytes of a term buffer between a client and a member. A connection takes six of them at either end. A longer request than an eighth of it
-     * has the connection made anew with longer ones; answers of any length come in parts.
+     * Initial term buffer length between a client and a member. A connection uses six term buffers at each end. For a request longer than an eighth
+     * of a term, the client reconnects with longer terms. Long replies are split into parts instead.
      */
     public static final int CLIENT_TERM_LENGTH = 1 << 20;
-    /** Stream of clients over UDP. */
+    /** The stream id for client requests over UDP. */
     public static final int CLIENT_STREAM = 1_000;
 
     private static final int CLIENTS_PORT = 0;
     private static final int CONTROL_PORT = 1;
     private static final int LOG_PORT = 2;
     private static final int SNAPSHOT_PORT = 3;
-    /** An eighth of it is longer than any message of a transfer. */
+    /** Aeron limits a message to an eighth of the term length, which at this size exceeds every snapshot transfer message. */
     private static final int SNAPSHOT_TERM_LENGTH = 1 << 20;
     private static final int PORT_MAX = 65_535;
     private static final int STREAM_BASE = 2_000;
@@ -58,24 +58,18 @@ public final class TransportChannels {
     private final int logTermLength;
     private final int mtuLength;
 
-    /**
-     * As the other, with the name server of this machine.
-     *
-     * @param ipc               true for members inside one driver.
-     * @param controlTermLength bytes of a term buffer of the control stream, a power of two from 64 KiB.
-     * @param logTermLength     bytes of a term buffer of the log stream; an eighth of it, or 16 MiB, is the longest message.
-     * @param mtuLength         bytes of a datagram, or {@link Datagrams#BY_NETWORK}; the same for all members.
-     */
+    /** Like the other constructor, but resolves host names with the system's resolver. */
     public TransportChannels(final boolean ipc, final int controlTermLength, final int logTermLength, final int mtuLength) {
         this(new HostAddresses(InetAddress::getAllByName, SystemNanoClock.INSTANCE), ipc, controlTermLength, logTermLength, mtuLength);
     }
 
     /**
-     * @param addresses         where hosts are.
-     * @param ipc               true for members inside one driver.
-     * @param controlTermLength bytes of a term buffer of the control stream, a power of two from 64 KiB.
-     * @param logTermLength     bytes of a term buffer of the log stream; an eighth of it, or 16 MiB, is the longest message.
-     * @param mtuLength         bytes of a datagram, or {@link Datagrams#BY_NETWORK}; the same for all members.
+     * Creates channels that know no endpoint yet.
+     *
+     * @param ipc true if all members share one driver.
+     * @param controlTermLength the control stream's term buffer length, a power of two of at least 64 KiB.
+     * @param logTermLength the log stream's term buffer length. A message may be an eighth of it, up to 16 MiB.
+     * @param mtuLength the datagram length or {@link Datagrams#BY_NETWORK}, which must be the same on all members.
      */
     public TransportChannels(
         final HostAddresses addresses, final boolean ipc, final int controlTermLength, final int logTermLength, final int mtuLength) {
@@ -87,23 +81,20 @@ public final class TransportChannels {
     }
 
     /**
-     * What a term buffer must have: the driver refuses one that does not hold eight datagrams.
+     * Returns the wanted term length, raised if necessary to a power of two that holds eight datagrams, as the driver requires.
      *
-     * @param wanted    bytes, a power of two.
-     * @param mtuLength bytes of a datagram, or {@link Datagrams#BY_NETWORK}.
-     * @return a power of two that is enough for both.
+     * @param mtuLength the datagram length, or {@link Datagrams#BY_NETWORK}.
      */
     public static int termLength(final int wanted, final int mtuLength) {
         return Math.max(wanted, BitUtil.findNextPositivePowerOfTwo(DATAGRAMS_MIN * Datagrams.lengthMax(mtuLength)));
     }
 
     /**
-     * A member is to be found there.
+     * Sets a member's endpoint.
      *
-     * @param id       of the member.
-     * @param endpoint HOST:PORT, the first of its ports; null where that is not known.
-     * @return true when the member can be reached.
-     * @throws IllegalArgumentException when the endpoint is none.
+     * @param endpoint HOST:PORT with the member's base port, or null to keep the current endpoint.
+     * @return true if the member now has an endpoint or needs none.
+     * @throws IllegalArgumentException if the endpoint is malformed.
      */
     public boolean endpoint(final int id, final String endpoint) {
         if (endpoint == null) {
@@ -120,76 +111,58 @@ public final class TransportChannels {
         return true;
     }
 
-    /** @return where a member was said to be; null where that is not known. */
+    /** Returns the member's HOST:PORT, or null if it is unknown. */
     public String endpoint(final int id) {
         return endpoints[id];
     }
 
-    /**
-     * Where a member is to be found now; never waits.
-     *
-     * @return ADDRESS:PORT, or the member's number in shared memory; null while the address is not known.
-     */
+    /** Returns the member's current ADDRESS:PORT without blocking, or null while its host is unresolved. Over shared memory, returns its id. */
     public String place(final int id) {
         return ipc ? Integer.toString(id) : addresses.place(endpoint(id));
     }
 
-    /**
-     * Where a member listens to clients.
-     *
-     * @param id of the member.
-     * @return the channel.
-     */
+    /** Returns the channel on which the member listens for clients. */
     public String clientsOf(final int id) {
         return channel(id, CLIENTS_PORT, logTermLength);
     }
 
     /**
-     * The stream on which a member listens to clients. Over UDP the port tells members apart, and a client need not know who listens there.
-     *
-     * @param id of the member.
-     * @return the stream.
+     * Returns the stream id on which the member listens for clients. Over UDP it is the same for all members, so a client need not know a member's
+     * id.
      */
     public int clientsStreamOf(final int id) {
         return ipc ? clientStream(id) : CLIENT_STREAM;
     }
 
-    /**
-     * The same over shared memory, where the stream alone tells members apart.
-     *
-     * @param id of the member.
-     * @return the stream.
-     */
+    /** Returns the stream id on which the member listens for clients over shared memory. */
     public static int clientStream(final int id) {
         return STREAM_BASE + STREAMS * id;
     }
 
-    /** @param distance of a port from the member's first one. */
+    /** Returns the purpose of the port at the given offset from a member's base port. */
     static Gate.Port purposeOf(final int distance) {
         return distance == CLIENTS_PORT ? Gate.Port.CLIENTS : distance == CONTROL_PORT ? Gate.Port.CONTROL : Gate.Port.BULK;
     }
 
     /**
-     * A driver counts its sessions up, so whoever has seen one could ask for the next ones before their owner does.
-     *
-     * @param channel of a publication.
-     * @return the same, over the network with a session that nobody can foresee.
+     * Adds a random session id to a UDP publication's channel. Aeron assigns session ids sequentially, so an attacker who saw one could otherwise
+     * claim the next ones before their owner does.
      */
     public static String withDrawnSession(final String channel) {
         return channel.startsWith(CommonContext.IPC_CHANNEL) ? channel : ChannelUri.addSessionId(channel, SESSIONS.nextInt());
     }
 
-    /** @return true if a member's ports can begin at this one. */
+    /** Returns true if the port is valid as a member's base port. */
     public static boolean isMemberPort(final int port) {
         return port >= 1 && port <= PORT_MAX - PORTS;
     }
 
-    /** @return true if all members are inside one media driver. */
+    /** Returns true if all members share one media driver. */
     public boolean isSharedMemory() {
         return ipc;
     }
 
-    /** @return channels with the same settings that know no endpoint and no address. */
+    /** Returns channels with the same settings, but without any endpoints or cached addresses. */
     public TransportChannels emptyCopy() {
         return new TransportChannels(addresses.emptyCopy(), ipc, controlTermLength, logTermLength, mtuLength);
     }
