@@ -15,14 +15,14 @@ import org.apache.kafka.streams.state.WindowStore;
 import org.apache.kafka.streams.state.internals.RocksDBTimeOrderedWindowStore;
 
 /**
- * Moves every store that a topology does not name a supplier for to Cairn:
+ * Makes Cairn the default for every store for which a topology names no supplier. Enable it with this setting:
  *
  * <pre>{@code
  * dsl.store.suppliers.class=io.cairn.streams.CairnDslStoreSuppliers
  * }</pre>
  */
 public final class CairnDslStoreSuppliers implements DslStoreSuppliers {
-    /** By Kafka Streams. */
+    /** Kafka Streams calls this constructor by reflection. */
     public CairnDslStoreSuppliers() {
         KafkaRuntime.check();
     }
@@ -71,7 +71,10 @@ public final class CairnDslStoreSuppliers implements DslStoreSuppliers {
         return strategy != null && strategy.type() == EmitStrategy.StrategyType.ON_WINDOW_CLOSE;
     }
 
-    /** Takes a {@code DslStoreFormat} as an object: before 4.3 neither the verifier nor reflection on this class could load that type. */
+    /**
+     * Converts a {@code DslStoreFormat}. The parameter is an {@code Object} because that type is missing before Kafka 4.3, where bytecode
+     * verification and reflection on this class would fail to load it.
+     */
     private static ValueFormat format(final Object format) {
         return format == null ? ValueFormat.TIMESTAMPED : ValueFormat.valueOf(((Enum<?>)format).name());
     }

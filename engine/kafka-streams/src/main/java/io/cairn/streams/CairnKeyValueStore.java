@@ -14,9 +14,7 @@ import org.apache.kafka.streams.state.TimestampedBytesStore;
 import java.util.List;
 import java.util.Objects;
 
-/**
- * An ordered map from bytes to bytes. A range shows the store as it was when it was asked for.
- */
+/** An ordered key-value store. An iterator sees the store as it was when the iterator was created. */
 class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte[]> {
     private Table entries;
 
@@ -24,14 +22,14 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
         super(name, Layout.entries(format));
     }
 
-    /** The same with values that begin with a timestamp. */
+    /** A key-value store whose values begin with a timestamp. */
     static final class Timestamped extends CairnKeyValueStore implements TimestampedBytesStore {
         Timestamped(final String name) {
             super(name, ValueFormat.TIMESTAMPED);
         }
     }
 
-    /** The same with values that begin with headers and a timestamp. */
+    /** A key-value store whose values begin with headers and a timestamp. */
     static final class WithHeaders extends CairnKeyValueStore implements HeadersBytesStore {
         WithHeaders(final String name) {
             super(name, ValueFormat.HEADERS);
@@ -146,7 +144,7 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
         return isCommitted(isolation) ? new Committed() : this;
     }
 
-    /** What the last commit left. */
+    /** A read-only view of the store as of its last commit. */
     private final class Committed implements ReadOnlyKeyValueStore<Bytes, byte[]> {
         @Override
         public byte[] get(final Bytes key) {

@@ -15,9 +15,7 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Predicate;
 
-/**
- * Values by key and session. Keys are stored as in the changelog: the key, the end, the beginning.
- */
+/** A session store. Its keys have the changelog's format: the application's key, the session's end, then its start. */
 class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, byte[]> {
     private static final SessionKeySchema SCHEMA = new SessionKeySchema();
 
@@ -25,7 +23,7 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
         super(name, layout, retentionMs);
     }
 
-    /** See {@link CairnWindowStore#create}. */
+    /** Picks the subclass whose marker interfaces fit the value format and the Kafka version, like {@link CairnWindowStore#create}. */
     static SessionStore<Bytes, byte[]> create(final String name, final Layout layout, final long retentionMs) {
         final boolean hasHeaders = layout.format() == ValueFormat.HEADERS;
         if (KafkaRuntime.HAS_RETENTION_HINT) {
@@ -107,7 +105,7 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
         }
     }
 
-    /** Includes expired sessions as long as their segment exists: with the default retention, a session expires as it closes. */
+    /** Also returns expired sessions until their segment is dropped, because with the default retention a session expires as soon as it closes. */
     @Override
     public final KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(final long earliestSessionEndTime, final long latestSessionEndTime) {
         final Predicate<byte[]> isWanted = key -> segments.time(key) >= earliestSessionEndTime && segments.time(key) <= latestSessionEndTime;
@@ -168,7 +166,7 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
         return isCommitted(isolation) ? new Committed() : this;
     }
 
-    /** What the last commit left. */
+    /** A read-only view of the store as of its last commit. */
     private final class Committed implements ReadOnlySessionStore<Bytes, byte[]> {
         @Override
         public byte[] fetchSession(final Bytes key, final long sessionStartTime, final long sessionEndTime) {

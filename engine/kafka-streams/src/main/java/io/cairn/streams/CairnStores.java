@@ -16,8 +16,8 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * Stores for Kafka Streams in Cairn's pages: each method stands for the one of {@link org.apache.kafka.streams.state.Stores} that makes the same
- * store in RocksDB.
+ * Creates suppliers of Kafka Streams state stores that are backed by Cairn. Each method replaces the method of
+ * {@link org.apache.kafka.streams.state.Stores} that creates the same kind of store on RocksDB.
  *
  * <pre>{@code
  * builder.table("users", Materialized.as(CairnStores.timestampedKeyValueStore("users")));
@@ -31,55 +31,38 @@ public final class CairnStores {
     private CairnStores() {
     }
 
-    /**
-     * For {@code Stores.persistentKeyValueStore}.
-     *
-     * @param name of the store.
-     * @return makes one for each task.
-     */
+    /** Returns a supplier of key-value stores, in place of {@code Stores.persistentKeyValueStore}. */
     public static KeyValueBytesStoreSupplier keyValueStore(final String name) {
         return new KeyValue(checked(name), () -> new CairnKeyValueStore(name, ValueFormat.PLAIN));
     }
 
-    /**
-     * For {@code Stores.persistentTimestampedKeyValueStore}.
-     *
-     * @param name of the store.
-     * @return makes one for each task.
-     */
+    /** Returns a supplier of timestamped key-value stores, in place of {@code Stores.persistentTimestampedKeyValueStore}. */
     public static KeyValueBytesStoreSupplier timestampedKeyValueStore(final String name) {
         return new KeyValue(checked(name), () -> new CairnKeyValueStore.Timestamped(name));
     }
 
     /**
-     * For {@code Stores.persistentTimestampedKeyValueStoreWithHeaders}.
-     *
-     * @param name of the store.
-     * @return makes one for each task.
+     * Returns a supplier of key-value stores with timestamps and headers, in place of {@code Stores.persistentTimestampedKeyValueStoreWithHeaders}.
+     * Requires Kafka 4.3 or later.
      */
     public static KeyValueBytesStoreSupplier timestampedKeyValueStoreWithHeaders(final String name) {
         return new KeyValueWithHeaders(checkedForHeaders(name));
     }
 
     /**
-     * For {@code Stores.persistentVersionedKeyValueStore}.
+     * Returns a supplier of versioned stores, in place of {@code Stores.persistentVersionedKeyValueStore}.
      *
-     * @param name             of the store.
-     * @param historyRetention how long a value can be asked for after it was replaced.
-     * @return makes one for each task.
+     * @param historyRetention how long a value can still be queried after it was replaced.
      */
     public static VersionedBytesStoreSupplier versionedKeyValueStore(final String name, final Duration historyRetention) {
         return new Versioned(checked(name), positive(historyRetention, "historyRetention"));
     }
 
     /**
-     * For {@code Stores.persistentWindowStore}.
+     * Returns a supplier of window stores, in place of {@code Stores.persistentWindowStore}.
      *
-     * @param name             of the store.
-     * @param retentionPeriod  how long a window is kept, at least its size.
-     * @param windowSize       of every window.
-     * @param retainDuplicates whether a key may have several values in a window.
-     * @return makes one for each task.
+     * @param retentionPeriod how long a window is kept; at least the window size.
+     * @param retainDuplicates whether a key may have several values in one window.
      */
     public static WindowBytesStoreSupplier windowStore(
         final String name, final Duration retentionPeriod, final Duration windowSize, final boolean retainDuplicates) {
@@ -87,13 +70,10 @@ public final class CairnStores {
     }
 
     /**
-     * For {@code Stores.persistentTimestampedWindowStore}.
+     * Returns a supplier of timestamped window stores, in place of {@code Stores.persistentTimestampedWindowStore}.
      *
-     * @param name             of the store.
-     * @param retentionPeriod  how long a window is kept, at least its size.
-     * @param windowSize       of every window.
-     * @param retainDuplicates whether a key may have several values in a window.
-     * @return makes one for each task.
+     * @param retentionPeriod how long a window is kept; at least the window size.
+     * @param retainDuplicates whether a key may have several values in one window.
      */
     public static WindowBytesStoreSupplier timestampedWindowStore(
         final String name, final Duration retentionPeriod, final Duration windowSize, final boolean retainDuplicates) {
@@ -101,13 +81,11 @@ public final class CairnStores {
     }
 
     /**
-     * For {@code Stores.persistentTimestampedWindowStoreWithHeaders}.
+     * Returns a supplier of window stores with timestamps and headers, in place of {@code Stores.persistentTimestampedWindowStoreWithHeaders}.
+     * Requires Kafka 4.3 or later.
      *
-     * @param name             of the store.
-     * @param retentionPeriod  how long a window is kept, at least its size.
-     * @param windowSize       of every window.
-     * @param retainDuplicates whether a key may have several values in a window.
-     * @return makes one for each task.
+     * @param retentionPeriod how long a window is kept; at least the window size.
+     * @param retainDuplicates whether a key may have several values in one window.
      */
     public static WindowBytesStoreSupplier timestampedWindowStoreWithHeaders(
         final String name, final Duration retentionPeriod, final Duration windowSize, final boolean retainDuplicates) {
@@ -116,22 +94,18 @@ public final class CairnStores {
     }
 
     /**
-     * For {@code Stores.persistentSessionStore}.
+     * Returns a supplier of session stores, in place of {@code Stores.persistentSessionStore}.
      *
-     * @param name            of the store.
-     * @param retentionPeriod how long a session is kept after its end.
-     * @return makes one for each task.
+     * @param retentionPeriod how long a session is kept after it ends.
      */
     public static SessionBytesStoreSupplier sessionStore(final String name, final Duration retentionPeriod) {
         return session(name, retentionPeriod, ValueFormat.PLAIN, Layout.Order.KEY);
     }
 
     /**
-     * For {@code Stores.persistentSessionStoreWithHeaders}.
+     * Returns a supplier of session stores with headers, in place of {@code Stores.persistentSessionStoreWithHeaders}. Requires Kafka 4.3 or later.
      *
-     * @param name            of the store.
-     * @param retentionPeriod how long a session is kept after its end.
-     * @return makes one for each task.
+     * @param retentionPeriod how long a session is kept after it ends.
      */
     public static SessionBytesStoreSupplier sessionStoreWithHeaders(final String name, final Duration retentionPeriod) {
         return session(checkedForHeaders(name), retentionPeriod, ValueFormat.HEADERS, Layout.Order.KEY);

@@ -29,10 +29,10 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * Values by key and time. Each is valid until the next one of its key; a removal is one without a value.
+ * A store that keeps several timestamped versions of each key. A version is valid until the key's next version. A delete is stored as a tombstone.
  *
- * <p>Stored keys begin with the length of the user's key, so that all versions of one stand together, and end with the time. What has been replaced
- * for longer than the history is kept goes by a second tree, in the order of the times at which that happened.
+ * <p>A stored key is the length of the application's key, that key, and the timestamp, so all versions of a key are adjacent. A second table lists
+ * keys by the time at which a version was replaced. It is used to remove versions once the history retention has passed.
  */
 final class CairnVersionedStore extends PagedStore implements VersionedKeyValueStore<Bytes, byte[]> {
     static final List<String> TABLES = List.of("versions", "replaced");
@@ -52,7 +52,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         this.historyMs = historyMs;
     }
 
-    /** A version as it is stored. */
+    /** One version of a key. The stored bytes are 1 followed by the value, or a single 0 for a tombstone. */
     private record Version(long time, byte[] stored) {
         boolean isRemoval() {
             return stored.length == 1 && stored[0] == 0;
@@ -116,7 +116,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         }
     }
 
-    /** Returns until when it is valid. */
+    /** Stores a version. Returns the timestamp of the key's next version, or {@code PUT_RETURN_CODE_VALID_TO_UNDEFINED} if there is none. */
     private long putVersion(final byte[] key, final byte[] value, final long time) {
         try {
             return insert(key, value, time);
@@ -140,7 +140,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         return newer == null ? PUT_RETURN_CODE_VALID_TO_UNDEFINED : newer.time;
     }
 
-    /** A few at a time, which is more than come. */
+    /** Removes expired versions of a few keys. Each put calls this, and it handles more entries than a put adds, so no backlog builds up. */
     private void expire() {
         for (int i = 0; i < EXPIRED_AT_ONCE; i++) {
             final TreeScan first = new TreeScan(replaced.cursor(), null, null, true);
@@ -170,12 +170,12 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         return ByteBuffer.allocate(Long.BYTES + key.length).putLong(time).put(key).array();
     }
 
-    /** The last version of a key up to a time; null where there is none. */
+    /** Returns the key's latest version at or before the given time, or null if there is none. */
     private static Version before(final BTreeCursor cursor, final byte[] key, final long time) {
         return time < 0 ? null : first(new TreeScan(cursor, versionKey(key, 0), versionKey(key, time), false));
     }
 
-    /** The first version of a key behind a time; null where there is none. */
+    /** Returns the key's first version after the given time, or null if there is none. */
     private static Version after(final BTreeCursor cursor, final byte[] key, final long time) {
         return time == Long.MAX_VALUE ? null : first(new TreeScan(cursor, versionKey(key, time + 1), versionKey(key, Long.MAX_VALUE), true));
     }
@@ -220,11 +220,11 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         if (next == null) {
             return new VersionedRecord<>(version.value(), version.time);
         }
-        // What the history does not reach is gone, or will be soon.
+        // Replaced versions older than the history retention may already be removed, so they are never returned.
         return time < streamTimeMs - historyMs ? null : new VersionedRecord<>(version.value(), version.time, next.time);
     }
 
-    /** All versions that were valid between two times, both included. */
+    /** Returns all versions of the key that were valid at some time between {@code from} and {@code to}, inclusive. */
     private List<VersionedRecord<byte[]>> find(final BTreeCursor cursor, final Bytes key, final long from, final long to, final ResultOrder order) {
         final List<VersionedRecord<byte[]>> found = new ArrayList<>();
         final TreeScan scan = new TreeScan(cursor, versionKey(key.get(), 0), versionKey(key.get(), Long.MAX_VALUE), false);
@@ -259,11 +259,11 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         });
     }
 
-    /** Copies, which need not be closed. */
+    /** Iterates over copies of the records, so it holds no pages and need not be closed. */
     private record Records(Iterator<VersionedRecord<byte[]>> records) implements VersionedRecordIterator<byte[]> {
         @Override
         public void close() {
-            // Nothing is held.
+            // There is nothing to release.
         }
 
         @Override
@@ -282,7 +282,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         return isCommitted(isolation) ? new CommittedVersions(this) : this;
     }
 
-    /** By the view of what the last commit left. */
+    /** Reads the key's version at the given time, as of the store's last commit. */
     VersionedRecord<byte[]> getCommitted(final Bytes key, final long time) {
         return read(true, cursor -> find(cursor, key, time));
     }

@@ -20,9 +20,7 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/**
- * Values by key and beginning of a window. Keys are stored as in the changelog: the key, the time, a number that tells duplicates apart.
- */
+/** A window store. Its keys have the changelog's format: the application's key, the window's start, then a sequence number for duplicates. */
 class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte[]> {
     private static final int SUFFIX_BYTES = Layout.Kind.WINDOWS.suffixBytes;
     private static final WindowKeySchema SCHEMA = new WindowKeySchema();
@@ -31,7 +29,7 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
     private final boolean isKeepingDuplicates;
     private int sequence;
 
-    /** What the application says of a store. */
+    /** The definition of a window store, as given by the application. */
     record Parameters(String name, Layout layout, long retentionMs, long windowMs, boolean isKeepingDuplicates) {
     }
 
@@ -42,8 +40,8 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
     }
 
     /**
-     * Kafka Streams learns about a store from marker interfaces, and not every version has all of them. The class of each branch is returned as an
-     * interface, so the verifier loads none of them.
+     * Picks the subclass whose marker interfaces fit the value format and the Kafka version. Older versions lack some of these interfaces. The return
+     * type is an interface, so the bytecode verifier does not load the unused subclasses.
      */
     static WindowStore<Bytes, byte[]> create(final Parameters parameters) {
         final ValueFormat format = parameters.layout.format();
@@ -95,7 +93,7 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
     public final void put(final Bytes key, final byte[] value, final long windowStartTimestamp) {
         Objects.requireNonNull(key, "key cannot be null");
         if (value == null && isKeepingDuplicates) {
-            // Nobody can say which of them is meant.
+            // Ignore the delete: with duplicates, the key and window do not identify one value.
             return;
         }
         synchronized (writablePages()) {
@@ -136,7 +134,7 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
         }
     }
 
-    /** The application's keys that were asked for. */
+    /** The range of application keys in a query; {@code isOne} is true for a query of a single key. */
     private record Keys(Bytes least, Bytes greatest, boolean isOne) {
         TimeSegments.Bounds bounds(final long timeFrom, final long timeTo) {
             return isOne ? new TimeSegments.Bounds(SCHEMA.lowerRangeFixedSize(least, timeFrom), SCHEMA.upperRangeFixedSize(greatest, timeTo)) :
@@ -207,7 +205,7 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
         return isCommitted(isolation) ? new Committed() : this;
     }
 
-    /** Times instead of windows. */
+    /** Iterates over the values of one key, with the start time of each window as the iterator's key. */
     private record Values(StoreIterator<Long> entries) implements WindowStoreIterator<byte[]> {
         @Override
         public void close() {
@@ -230,7 +228,7 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
         }
     }
 
-    /** What the last commit left. */
+    /** A read-only view of the store as of its last commit. */
     private final class Committed implements ReadOnlyWindowStore<Bytes, byte[]> {
         @Override
         public byte[] fetch(final Bytes key, final long time) {

@@ -14,24 +14,24 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps the offsets of Cairn's stores out of a task's {@code .checkpoint} file. An entry there does not say which kind of store it belongs to: an
- * empty RocksDB store would take it as its own and skip the changelog.
+ * Keeps the changelog offsets of Cairn's stores out of a task's {@code .checkpoint} file. Entries in that file do not record the kind of store, so
+ * after a switch to RocksDB the empty RocksDB store would adopt the offset and skip its restore.
  *
- * <p>Before 4.3 that file is the only place where Kafka Streams keeps offsets, so an instance of this class replaces the state manager's own. It
- * commits the offsets to the stores and reads them from there, as later versions do. The file gets them under an alias, because the assignor sums up
- * all entries to find the instances that have a task's state.
+ * <p>Before Kafka 4.3 that file is the only place where Kafka Streams keeps offsets, so an instance of this class replaces the state manager's
+ * checkpoint object. It commits offsets to the stores and reads them back from there, as later versions do. It also writes them to the file under an
+ * alias, because the task assignor sums all entries to find the instances that have a task's state.
  *
- * <p>Owner: the thread that has the task.
+ * <p>Used only by the thread that owns the task.
  */
 final class CheckpointFile extends OffsetCheckpoint {
     private static final String NAME = ".checkpoint";
-    /** No topic can have this character in its name. */
+    /** Suffix for the topic in an alias entry. It cannot collide with a real topic, because '@' is illegal in topic names. */
     private static final String ALIAS = "@cairn";
     private static final String FIELD = "checkpointFile";
 
-    /** By the topic of their changelog. */
+    /** The task's Cairn stores, keyed by changelog topic. */
     private final Map<String, PagedStore> stores = new ConcurrentHashMap<>();
-    /** Of the task; negative for global stores, which read all partitions. */
+    /** The task's partition; negative for global stores, which read all partitions. */
     private final int partition;
 
     private CheckpointFile(final StateStoreContext context) {
@@ -39,7 +39,7 @@ final class CheckpointFile extends OffsetCheckpoint {
         partition = context.taskId().partition();
     }
 
-    /** Removes what another kind of store left for this changelog. */
+    /** Removes the checkpoint entries that another kind of store left for this changelog topic. */
     static void removeEntries(final File taskDirectory, final String topic) throws IOException {
         final OffsetCheckpoint file = new OffsetCheckpoint(new File(taskDirectory, NAME));
         final Map<TopicPartition, Long> entries = new HashMap<>(file.read());
@@ -49,9 +49,9 @@ final class CheckpointFile extends OffsetCheckpoint {
     }
 
     /**
-     * Before 4.3: routes the offsets of an open store through this class. Call it before the store is registered.
+     * Routes the offsets of an open store through this class, as needed before Kafka 4.3. Call it before the store is registered.
      *
-     * @return false if the context is not one of Kafka's runtime.
+     * @return false if the context does not come from the Kafka Streams runtime, for example a mock.
      */
     static boolean attach(final StateStoreContext context, final String topic, final PagedStore store) {
         final Object manager;
@@ -59,7 +59,7 @@ final class CheckpointFile extends OffsetCheckpoint {
             manager = task.stateManager();
         } else if (context instanceof GlobalProcessorContextImpl) {
             manager = KafkaRuntime.read(context, "stateManager");
-            // The global manager has read the file already.
+            // The global state manager has already read the file, so correct its cached offsets.
             final Map<TopicPartition, Long> offsets = globalOffsets(manager);
             offsets.keySet().removeIf(entry -> entry.topic().equals(topic));
             offsets.putAll(store.committedOffsets(topic));
@@ -73,7 +73,10 @@ final class CheckpointFile extends OffsetCheckpoint {
         return true;
     }
 
-    /** From 4.3, while {@code upgrade.from} is set: the file is written after the stores were closed, from the offsets that the manager has then. */
+    /**
+     * Removes a changelog's offsets from the state manager so that they do not reach the checkpoint file. Kafka 4.3 and later write that file only
+     * while {@code upgrade.from} is set, after closing the stores, from the manager's offsets.
+     */
     static void withhold(final StateStoreContext context, final String topic) {
         if (context instanceof ProcessorContextImpl task) {
             task.stateManager().updateChangelogOffsets(Collections.singletonMap(new TopicPartition(topic, context.taskId().partition()), null));
@@ -103,7 +106,7 @@ final class CheckpointFile extends OffsetCheckpoint {
 
     @Override
     public void write(final Map<TopicPartition, Long> offsets) throws IOException {
-        // A store without an entry is corrupted, and forgets its offsets.
+        // Kafka Streams omits the offsets of a corrupted store. Committing an empty map makes that store clear its offsets.
         stores.forEach((topic, store) -> {
             final Map<TopicPartition, Long> own = new HashMap<>(offsets);
             own.keySet().removeIf(entry -> !entry.topic().equals(topic));

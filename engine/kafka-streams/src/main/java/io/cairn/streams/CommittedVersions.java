@@ -6,9 +6,7 @@ import org.apache.kafka.streams.processor.StateStoreContext;
 import org.apache.kafka.streams.state.VersionedKeyValueStore;
 import org.apache.kafka.streams.state.VersionedRecord;
 
-/**
- * What the last commit left in a versioned store. Only for reading: the interface has more than that.
- */
+/** A read-only view of a versioned store as of its last commit. The interface's methods that would modify the store throw. */
 record CommittedVersions(CairnVersionedStore store) implements VersionedKeyValueStore<Bytes, byte[]> {
     private static UnsupportedOperationException readOnly() {
         return new UnsupportedOperationException("this view of a store is for reading only: write to the store itself");

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The cgroup v2 limits of this process. The JDK does not know {@code memory.high}, above which the kernel throttles a process. */
+/** Reads the cgroup v2 memory limits of this process. The JDK ignores {@code memory.high}, above which the kernel throttles a process. */
 final class ControlGroup {
     private static final int ROOT_FIELD = 3;
     private static final int MOUNT_POINT_FIELD = 4;
@@ -15,8 +15,10 @@ final class ControlGroup {
     }
 
     /**
-     * @param system the directory that contains proc and sys.
-     * @return the lowest {@code memory.high} or {@code memory.max} of the group and its visible ancestors; {@link Long#MAX_VALUE} if there is none.
+     * Returns the lowest {@code memory.high} or {@code memory.max} of this process's cgroup and its visible ancestors, or {@link Long#MAX_VALUE} if
+     * there is no limit.
+     *
+     * @param system the directory that contains {@code proc} and {@code sys}.
      */
     static long memoryBytes(final Path system) {
         final String path = lines(system.resolve("proc/self/cgroup")).stream()

@@ -3,11 +3,11 @@ package io.cairn.streams;
 import java.nio.ByteBuffer;
 
 /**
- * Version 1 of the tables did not record the format of values. This judges from the values whether they have the format that the store is opened
- * with.
+ * Checks whether stored values look like the format that the store is being opened with. This is needed for tables of version 1, which do not record
+ * the format of their values.
  */
 final class FormatEvidence {
-    /** Timestamps from 1987 to 2248. One that is read a byte too early or too late is outside this range. */
+    /** Plausible timestamps lie between the years 1987 and 2248. A timestamp that is read one byte too early or too late falls outside this range. */
     private static final long LIKELY_MIN_MS = 1L << 39;
     private static final long LIKELY_MAX_MS = 1L << 43;
     private static final long POSSIBLE_MAX_MS = 1L << 47;
@@ -29,7 +29,7 @@ final class FormatEvidence {
         if (start < 0) {
             isRefuted = true;
         } else if (layout.kind() == Layout.Kind.SESSIONS) {
-            // Empty headers are one zero byte, which many plain values begin with as well.
+            // Session values have no timestamp to check. Empty headers prove nothing: they are one zero byte, and many plain values start with zero.
             isDoubtful = true;
         } else if (value.length < start + Long.BYTES) {
             isRefuted = true;
@@ -41,7 +41,7 @@ final class FormatEvidence {
         }
     }
 
-    /** Negative if the value does not begin with the zigzag varint of a length that fits into it. */
+    /** Returns the offset at which the headers end, or -1 if the value does not start with a zigzag varint length that fits in the value. */
     private static int endOfHeaders(final byte[] value) {
         long zigzag = 0;
         for (int i = 0; i < Math.min(VARINT_BYTES_MAX, value.length); i++) {
@@ -54,12 +54,12 @@ final class FormatEvidence {
         return -1;
     }
 
-    /** Some value cannot have the format. */
+    /** Returns true if at least one value is impossible in the expected format. */
     boolean isRefuted() {
         return isRefuted;
     }
 
-    /** Every value has a timestamp of our era where the format puts it. */
+    /** Returns true if there are no values, or if all have a plausible timestamp at the expected offset and at least one has bytes after it. */
     boolean isConfirmed() {
         return !hasValues || !isRefuted && !isDoubtful && hasPayload;
     }

@@ -4,14 +4,14 @@ import org.apache.kafka.streams.processor.api.RecordMetadata;
 import org.apache.kafka.streams.query.Position;
 
 /**
- * How far a store has come in its inputs. A {@link Position} is two concurrent maps, and each change of it makes garbage; so the offset of the
- * partition that is being read is a plain number until somebody asks.
+ * Tracks how far a store has processed its input partitions. Updating Kafka's {@link Position} allocates, so the offset of the current partition is
+ * kept in a plain field until the position is requested.
  *
- * <p>Owner: whoever holds the store's lock.
+ * <p>Guarded by the store's lock.
  */
 final class InputPosition {
     private final Position position;
-    /** Null before the first record. */
+    /** The topic of the latest input record; null before the first record. */
     private String topic;
     private int partition;
     private long offset;
@@ -20,7 +20,9 @@ final class InputPosition {
         this.position = position;
     }
 
-    /** @param record that is in the state now; null, or without a topic, for what a punctuation has written. */
+    /**
+     * Advances the position to an input record that the store has processed. Writes from a punctuator have a null record or topic, and are ignored.
+     */
     void advance(final RecordMetadata record) {
         if (record == null || record.topic() == null) {
             return;
@@ -35,7 +37,7 @@ final class InputPosition {
         }
     }
 
-    /** Up to date until the next record; not a copy. */
+    /** Returns the position itself, not a copy. It is up to date only until the next record is processed. */
     Position get() {
         return topic == null ? position : position.withComponent(topic, partition, offset);
     }

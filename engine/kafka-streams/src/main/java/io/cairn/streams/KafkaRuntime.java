@@ -13,15 +13,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the Kafka Streams on the class path can do. This module is compiled against the newest supported version; code that names something an older
- * one lacks is guarded by one of these constants.
+ * Detects the features of the Kafka Streams version on the class path. This module is compiled against the newest supported version, so code that
+ * uses a newer API must first check one of these constants.
  */
 final class KafkaRuntime {
-    /** From 4.3: stores keep their changelog offsets themselves, and values may have headers. */
+    /** True from Kafka 4.3, where stores manage their own changelog offsets and values may have headers. */
     static final boolean HAS_STORE_OFFSETS = hasStoreMethod("committedOffset");
-    /** From 4.4: transactional stores and queries with an isolation level. */
+    /** True from Kafka 4.4, which has transactional stores and queries with an isolation level. */
     static final boolean HAS_TRANSACTIONS = hasStoreMethod("approximateNumUncommittedBytes");
-    /** In some patch releases from 4.2: a restore skips expired records of a store that tells its retention. */
+    /** True if Kafka Streams skips expired records when it restores a store that reports its retention. Some patch releases from 4.2 on do this. */
     static final boolean HAS_RETENTION_HINT = findClass("org.apache.kafka.streams.state.internals.WithRetentionPeriod") != null;
 
     private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\b.*");
@@ -33,7 +33,7 @@ final class KafkaRuntime {
     private KafkaRuntime() {
     }
 
-    /** Throws if the stores cannot run in this JVM. */
+    /** Throws a {@code StreamsException} if the Kafka version is unsupported, Agrona is missing, or a required JVM flag is not set. */
     static void check() {
         if (REFUSAL != null) {
             throw new StreamsException(REFUSAL);
@@ -66,7 +66,7 @@ final class KafkaRuntime {
         return major == 3 && minor == 9 || major == 4 && minor <= NEWEST_MINOR;
     }
 
-    /** Null if the jar was repackaged without its version file. */
+    /** Returns the version of Kafka Streams, or null if its jar was repackaged without the version file. */
     private static String version() {
         try (InputStream file = StateStore.class.getResourceAsStream("/kafka/kafka-streams-version.properties")) {
             final Properties properties = new Properties();
@@ -92,7 +92,7 @@ final class KafkaRuntime {
         }
     }
 
-    /** Reads a private field of one of Kafka's objects. */
+    /** Reads a private field of a Kafka Streams object by reflection. */
     static Object read(final Object owner, final String name) {
         try {
             return field(owner, name).get(owner);
@@ -101,7 +101,7 @@ final class KafkaRuntime {
         }
     }
 
-    /** Replaces a private field of one of Kafka's objects. */
+    /** Sets a private field of a Kafka Streams object by reflection. */
     static void write(final Object owner, final String name, final Object value) {
         try {
             field(owner, name).set(owner, value);

@@ -8,12 +8,12 @@ import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
 /**
- * The entries of a table that an iterator shows.
+ * Selects the entries of a table that an iterator returns.
  *
- * @param from      least stored key; null for the first.
- * @param to        greatest stored key; null for the last.
- * @param isForward false to begin with the greatest.
- * @param select    turns each stored key between the bounds into the key to show, or into null to skip it.
+ * @param from the lowest stored key, inclusive; null for no lower bound.
+ * @param to the highest stored key, inclusive; null for no upper bound.
+ * @param isForward true for ascending order, false for descending.
+ * @param select maps a stored key within the bounds to the key to return, or to null to skip the entry.
  */
 record KeyRange(byte[] from, byte[] to, boolean isForward, UnaryOperator<byte[]> select) {
     static final KeyRange ALL = new KeyRange(null, null, true, UnaryOperator.identity());

@@ -4,13 +4,11 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * Every parameter that the stored entries of a store depend on. It is part of the name of each table, so a table can be read whatever the application
- * says today: {@code KIND/FORMAT/ORDER/INTERVAL}, then {@code /SEGMENT} and {@code /index} where they apply.
+ * All parameters that determine how a store's entries are encoded. They are part of each table's name, so a table stays readable after the
+ * application changes its configuration. The name is {@code KIND/FORMAT/ORDER/INTERVAL}, followed by {@code /SEGMENT} and {@code /index} where they
+ * apply.
  *
- * @param kind       of the store.
- * @param format     of its values.
- * @param order      of its keys.
- * @param intervalMs of a segment; 0 for a store without segments.
+ * @param intervalMs the time span of one segment; 0 for a store without segments.
  */
 record Layout(Kind kind, ValueFormat format, Order order, long intervalMs) {
     static final String INDEX = "/index";
@@ -19,17 +17,17 @@ record Layout(Kind kind, ValueFormat format, Order order, long intervalMs) {
     private static final long INTERVAL_MIN_MS = 60_000;
     private static final int FIELDS = 4;
 
-    /** With what follows the application's key in a key of the changelog. */
+    /** The kind of store, with the size of the suffix that follows the application's key in a changelog key. */
     enum Kind {
         ENTRIES(0, 0),
-        /** The start of the window, and the sequence number of a duplicate. */
+        /** The key suffix is the window's start time and a sequence number for duplicates. */
         WINDOWS(Long.BYTES + Integer.BYTES, Long.BYTES),
-        /** The end and the start of the session. */
+        /** The key suffix is the session's end time and start time. */
         SESSIONS(2 * Long.BYTES, 2 * Long.BYTES),
         VERSIONED(0, 0);
 
         final int suffixBytes;
-        /** The part of the suffix that leads a key in time order. */
+        /** How many bytes of the key suffix move to the front of the key if the table is ordered by time. */
         final int timeBytes;
 
         Kind(final int suffixBytes, final int timeBytes) {
@@ -38,11 +36,11 @@ record Layout(Kind kind, ValueFormat format, Order order, long intervalMs) {
         }
     }
 
-    /** Kafka Streams orders the stores of operators that emit on window close by time. */
+    /** The sort order of a table. Kafka Streams expects time order from the stores of operators that emit on window close. */
     enum Order {
         KEY,
         TIME,
-        /** By time, with a second table of the keys alone in key order. */
+        /** Ordered by time, with a second table that indexes the keys in key order. */
         INDEXED
     }
 
@@ -50,12 +48,15 @@ record Layout(Kind kind, ValueFormat format, Order order, long intervalMs) {
         return new Layout(Kind.ENTRIES, format, Order.KEY, 0);
     }
 
-    /** The interval is that of Kafka's stores: it decides the order of ranges and when late records are dropped. */
+    /**
+     * Returns the layout of a segmented store. The segment interval equals that of Kafka's own stores, because it determines the order of range
+     * results and when late records are dropped.
+     */
     static Layout segments(final Kind kind, final ValueFormat format, final Order order, final long retentionMs) {
         return new Layout(kind, format, order, Math.max(retentionMs / 2, INTERVAL_MIN_MS));
     }
 
-    /** Null for the name of a table that has no layout in it. */
+    /** Parses the layout from a table's name. Returns null if the name contains no layout. */
     static Layout of(final String table) {
         final String[] fields = table.toUpperCase(Locale.ROOT).split("/");
         return fields.length < FIELDS ? null :
@@ -96,7 +97,7 @@ record Layout(Kind kind, ValueFormat format, Order order, long intervalMs) {
         return key;
     }
 
-    /** A value of an earlier format in this one: without headers, and with the timestamp -1 if it had none. */
+    /** Converts a value from an earlier format to this layout's format, adding empty headers and the timestamp -1 as needed. */
     byte[] upgrade(final ValueFormat from, final byte[] value) {
         if (from == format) {
             return value;

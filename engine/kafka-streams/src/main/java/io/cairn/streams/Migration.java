@@ -8,10 +8,10 @@ import java.util.Locale;
 import java.util.function.BiConsumer;
 
 /**
- * Brings the tables that a store was opened with to the layout that the application asks for now.
+ * Converts a store's existing tables to the layout that the application now requests.
  *
- * <p>Each table of another layout is copied and then dropped. A snapshot may be taken at any moment of that: the names of the tables say what is left
- * to do, and copying an entry again changes nothing.
+ * <p>Each table with another layout is copied and then dropped. A snapshot may be taken at any point of the migration: after a crash the table names
+ * show what remains to be done, and copying an entry twice is harmless.
  */
 final class Migration {
     private static final String RELEASED_ENTRIES = "entries";
@@ -35,7 +35,9 @@ final class Migration {
         return !outdated.isEmpty();
     }
 
-    /** Null for a table of another kind of store. Those of version 1 are taken to have the format of the target. */
+    /**
+     * Returns a table's layout, or null if it belongs to another kind of store. Tables of version 1 are assumed to have the target's value format.
+     */
     private Layout layoutOf(final String table) {
         final Layout named = Layout.of(table);
         if (named != null) {
@@ -50,9 +52,9 @@ final class Migration {
     }
 
     /**
-     * Why the entries cannot be carried over; null if they can.
+     * Returns the reason why the entries cannot be migrated, or null if they can.
      *
-     * @param isRestorable whether a changelog is known to have them too, so that any doubt is a reason.
+     * @param isRestorable true if the store has a changelog. Values of doubtful format are then restored instead of migrated.
      */
     String obstacle(final boolean isRestorable) {
         final FormatEvidence evidence = new FormatEvidence(target);
@@ -76,7 +78,11 @@ final class Migration {
         return format.name().toLowerCase(Locale.ROOT);
     }
 
-    /** @param sink stores an entry in the target layout, given its key as in the changelog. */
+    /**
+     * Copies each outdated table and then drops it.
+     *
+     * @param sink stores an entry in the target layout; it receives the key in changelog format.
+     */
     void run(final BiConsumer<byte[], byte[]> sink) {
         for (final String table : outdated) {
             final Layout source = layoutOf(table);

@@ -39,23 +39,26 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * What all stores have in common: they open, restore from the changelog, commit with its offsets, and answer queries with a position.
+ * The base class of all stores. It opens the store, restores it from the changelog, commits changelog offsets, and answers queries with a position.
  *
- * <p>One thread writes at a time: the one that restores, then the one that processes. Any other may read. All hold the lock of the
- * {@link StorePages} while they do.
+ * <p>One thread writes at a time: first the restoring thread, then the processing thread. Any thread may read. Readers and writers hold the lock of
+ * the {@link StorePages}.
  *
- * <p>Large changelog batches are applied by a {@link RestoreQueue} after the restore callback has returned. Every call waits for them before it takes
- * the lock, so no commit records the offset of a record that is not in the pages. A batch that throws fails the store: its next call throws, and no
- * further snapshot is taken.
+ * <p>A {@link RestoreQueue} applies large changelog batches after the restore callback has returned. Every call waits for queued batches before it
+ * takes the lock, so a commit never records the offset of a record that was not applied. If a batch throws, the store fails: its next call throws,
+ * and no further snapshot is taken.
  */
 abstract class PagedStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(PagedStore.class);
-    /** What Kafka Streams writes for a task's offset that nobody knows: it restores from the beginning then. */
+    /** Kafka Streams' sentinel for an unknown changelog offset. It makes the restore start at the beginning of the changelog. */
     private static final long UNKNOWN_OFFSET = -4;
     private static final int RECORDS_PER_LOCK = 64;
-    /** Fewer are not worth waking another thread. */
+    /** Smaller restore batches are applied on the caller's thread, because they are not worth waking another thread. */
     private static final int QUEUED_RECORDS_MIN = 128;
-    /** The default of {@code max.poll.interval.ms}, after which the group has given the task to another instance. */
+    /**
+     * How long a call waits for queued restore batches. This is the default {@code max.poll.interval.ms}, after which the consumer group reassigns
+     * the task.
+     */
     private static final Duration RESTORE_WAIT_MAX = Duration.ofMinutes(5);
     private static final long ABOVE_ANY_LIMIT_BYTES = 1L << 40;
 
@@ -66,9 +69,9 @@ abstract class PagedStore implements StateStore {
     private StoreSnapshots snapshots;
     private StateStoreContext context;
     private StreamsSettings settings;
-    /** Null if the store has no changelog, or the context does not tell. */
+    /** Null if the store has no changelog, or if the context does not expose the changelog topic. */
     private String changelogTopic;
-    /** Before 4.3: whether commits come through the {@link CheckpointFile}. */
+    /** True if commits arrive through the {@link CheckpointFile}, which happens only before Kafka 4.3. */
     private boolean isAttached;
     private InputPosition position = new InputPosition(Position.emptyPosition());
     private Position committedPosition = Position.emptyPosition();
@@ -79,13 +82,13 @@ abstract class PagedStore implements StateStore {
         this.layout = layout;
     }
 
-    /** Finds the tables of this store's layout. */
+    /** Looks up or creates the tables for this store's layout. */
     abstract void open(StorePages opened);
 
-    /** Applies a record of the changelog. The lock is held. */
+    /** Applies one changelog record. The caller holds the store's lock. */
     abstract void restore(StorePages opened, ConsumerRecord<byte[], byte[]> record);
 
-    /** Stores an entry that had another layout, given its key as in the changelog. The lock is held. */
+    /** Stores an entry migrated from another layout. The key is in changelog format. The caller holds the store's lock. */
     abstract void migrate(StorePages opened, byte[] key, byte[] value);
 
     @Override
@@ -97,7 +100,7 @@ abstract class PagedStore implements StateStore {
         return layout;
     }
 
-    /** Part of the interface in 3.9. */
+    /** Implements the overload that {@code StateStore} still declares in Kafka 3.9. */
     public final void init(final ProcessorContext processorContext, final StateStore root) {
         if (!(processorContext instanceof StateStoreContext stateStoreContext)) {
             throw new UnsupportedOperationException("Store " + name + " must be initialized with a StateStoreContext");
@@ -175,21 +178,21 @@ abstract class PagedStore implements StateStore {
         }
     }
 
-    /** Looks at a batch of records before any is applied. The lock is held. */
+    /** Lets a subclass inspect a changelog batch before its records are applied. The caller holds the store's lock. */
     void beforeRestore(final Collection<ConsumerRecord<byte[], byte[]>> records) {
     }
 
-    /** The pages with all records that were restored before this call; null if the store is closed. */
+    /** Waits for queued restore batches and returns the pages, or null if the store is closed. */
     private StorePages pagesIfOpen() {
         final StorePages open = pages;
-        // A thread that holds the lock has waited before it took it, or applies a batch.
+        // Never wait while holding the lock. Such a thread either waited before locking, or is applying a batch itself.
         if (open != null && !restores.isEmpty() && !Thread.holdsLock(open)) {
             restores.await();
         }
         return open;
     }
 
-    /** Throws if the store is closed. */
+    /** Waits for queued restore batches and returns the pages. Throws if the store is closed. */
     final StorePages pages() {
         final StorePages open = pagesIfOpen();
         if (open == null) {
@@ -198,7 +201,7 @@ abstract class PagedStore implements StateStore {
         return open;
     }
 
-    /** The pages, for a write. Call it without the lock. */
+    /** Makes room in the shared cache for a write and returns the pages. The caller must not hold the store's lock. */
     final StorePages writablePages() {
         SharedCache.makeRoom();
         return pages();
@@ -208,12 +211,12 @@ abstract class PagedStore implements StateStore {
         return TaskMetrics.droppedRecordsSensor(Thread.currentThread().getName(), context.taskId().toString(), (StreamsMetricsImpl)context.metrics());
     }
 
-    /** The record that is being processed is in the state. The lock is held. */
+    /** Advances the input position to the record being processed. The caller holds the store's lock. */
     final void processed() {
         position.advance(context.recordMetadata().orElse(null));
     }
 
-    /** Whether a reader of this level must not see uncommitted writes. Throws if the store is closed. */
+    /** Returns true if a reader at this isolation level must not see uncommitted writes. Throws if the store is closed. */
     final boolean isCommitted(final IsolationLevel isolation) {
         Objects.requireNonNull(isolation, "isolationLevel cannot be null");
         pages();
@@ -236,7 +239,7 @@ abstract class PagedStore implements StateStore {
         }
     }
 
-    /** Before 4.3 a store must be durable when this returns, unless it keeps its own offsets. */
+    /** Before Kafka 4.3, writes a snapshot so that the store is durable on return. A store that keeps its own offsets does not need this. */
     @Override
     @SuppressWarnings("deprecation")
     public final void flush() {
@@ -255,7 +258,8 @@ abstract class PagedStore implements StateStore {
     @Override
     public final Long committedOffset(final TopicPartition partition) {
         final StorePages open = pages();
-        // With exactly-once processing, null would make Kafka Streams wipe the other stores of the task. A global store must not say -4.
+        // An empty store reports UNKNOWN_OFFSET: under exactly-once, null would make Kafka Streams wipe the task's other stores. A global store must
+        // not report that sentinel.
         return open.isBlank() && context.taskId().partition() >= 0 ? Long.valueOf(UNKNOWN_OFFSET) : open.offsets().get(partition);
     }
 
@@ -266,8 +270,9 @@ abstract class PagedStore implements StateStore {
     }
 
     /**
-     * Kafka Streams commits early while the sum is above its limit, and only a transactional store is told of every commit. Such a store cannot save
-     * uncommitted pages, so it asks for a commit when they fill the cache.
+     * Reports the uncommitted bytes of a transactional store; Kafka Streams commits early if the total exceeds its limit. Such a store cannot
+     * snapshot uncommitted pages, so it reports a huge value to trigger a commit when the cache is full. Other stores report 0, because they are not
+     * notified of every commit.
      */
     @Override
     public final long approximateNumUncommittedBytes() {
@@ -286,7 +291,7 @@ abstract class PagedStore implements StateStore {
         return pages != null;
     }
 
-    /** Not a copy, as in Kafka's window stores: the changelog asks for it with every record. */
+    /** Returns the position without copying it, as Kafka's window stores do, because the changelog layer requests it for every record. */
     @Override
     public final Position getPosition() {
         final StorePages open = pagesIfOpen();
@@ -309,7 +314,7 @@ abstract class PagedStore implements StateStore {
         return (isCommitted(config) ? committedPosition : position.get()).copy();
     }
 
-    /** Answers a query that Kafka Streams leaves to the store, if the position allows it. */
+    /** Answers a query type that Kafka's generic handler does not cover, provided that the store has reached the position bound. */
     final <R> QueryResult<R> answer(final QueryConfig config, final PositionBound bound, final Supplier<R> result) {
         final long startNs = System.nanoTime();
         final int partition = context.taskId().partition();
@@ -327,8 +332,8 @@ abstract class PagedStore implements StateStore {
     }
 
     /**
-     * Writes a last snapshot. After an error there may be uncommitted writes on top of the last commit. A store with a changelog then keeps its
-     * earlier snapshot; one without has no other copy, and keeps all of its writes as RocksDB does.
+     * Writes a final snapshot and closes the store. After an error, the store may contain uncommitted writes. A store with a changelog then keeps its
+     * earlier snapshot. A store without one has no other copy, so it saves all writes as RocksDB does, except under exactly-once processing.
      */
     @Override
     public final void close() {

@@ -10,20 +10,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * The iterators of one store that pin a version of it. An application that does not close them would keep a copy of every page that it changes, so
- * those that were not used for the longest time lose their version. Guarded by the lock of the {@link StorePages}.
+ * Limits how many iterators of one store pin a version of it. Iterators that the application never closes would retain an old copy of every modified
+ * page, so the least recently used ones are unpinned. Guarded by the lock of the {@link StorePages}.
  */
 final class PinnedIterators {
     static final int COUNT_MAX = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(PinnedIterators.class);
-    /** So many may keep their version whatever it costs. */
+    /** This many iterators may stay pinned even when memory is short. */
     private static final int COUNT_MIN = 2;
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final String store;
     private final BooleanSupplier isShortOfMemory;
-    /** With the time of the last use, in that order. */
+    /** Maps each pinned iterator to the time of its last use, least recently used first. */
     private final Map<StoreIterator<?>, Long> iterators = new LinkedHashMap<>(16, 0.75f, true);
     private boolean hasWarned;
 

@@ -12,19 +12,20 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Applies the changelog batches of one store in order on another thread, while Kafka Streams fetches and decodes the next ones. All stores share one
- * thread fewer than there are cores; when none is free, the caller applies its batch itself.
+ * Applies one store's changelog batches in order on a background thread, while Kafka Streams fetches and decodes the next ones. All stores share a
+ * pool with one thread fewer than there are cores. If no thread is free, the caller applies the batch itself.
  *
- * <p>One thread adds at a time, and any may wait. Neither may hold the lock of the {@link StorePages}, which a batch needs.
+ * <p>One thread adds batches at a time, and any thread may wait. Callers must not hold the lock of the {@link StorePages}, because applying a batch
+ * needs that lock.
  */
 final class RestoreQueue {
-    /** One is being applied and one is ready, so the applying thread does not sleep between them. */
+    /** Allows one batch in progress and one queued, so that the applying thread does not go idle between batches. */
     private static final int BATCHES_MAX = 2;
     private static final int THREADS_MAX = Runtime.getRuntime().availableProcessors() - 1;
     private static final Executor THREADS = THREADS_MAX == 0 ? Runnable::run :
         new ThreadPoolExecutor(0, THREADS_MAX, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), RestoreQueue::newThread);
 
-    /** The first is being applied. */
+    /** The unfinished batches. The head of the queue is the batch being applied. */
     private final Queue<Runnable> batches = new ArrayDeque<>();
     private final String store;
     private final Duration waitMax;
@@ -42,7 +43,7 @@ final class RestoreQueue {
         return thread;
     }
 
-    /** @param batch must not throw. */
+    /** Queues a batch, blocking while the queue is full. The batch must not throw. */
     void add(final Runnable batch) {
         synchronized (this) {
             awaitApplied(added + 1 - BATCHES_MAX);
@@ -76,12 +77,15 @@ final class RestoreQueue {
         return applied == added;
     }
 
-    /** Waits for the batches that were added before this call. */
+    /** Waits until all batches added before this call have been applied. */
     void await() {
         awaitApplied(added);
     }
 
-    /** As when waiting for the store's lock, an interrupt is kept for later. */
+    /**
+     * Waits until {@code count} batches have been applied, and throws on timeout. An interrupt does not end the wait; the flag is restored
+     * afterwards.
+     */
     private synchronized void awaitApplied(final long count) {
         boolean isInterrupted = false;
         final long deadlineNs = System.nanoTime() + waitMax.toNanos();

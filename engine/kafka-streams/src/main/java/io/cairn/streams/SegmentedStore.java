@@ -4,9 +4,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 import java.util.Collection;
 
-/**
- * What window and session stores have in common: their entries are in {@link TimeSegments}.
- */
+/** The base class of window and session stores, which keep their entries in {@link TimeSegments}. */
 abstract class SegmentedStore extends PagedStore {
     final TimeSegments segments;
 
@@ -35,7 +33,7 @@ abstract class SegmentedStore extends PagedStore {
         segments.put(record.key(), record.value());
     }
 
-    /** For the subclasses that implement Kafka's {@code WithRetentionPeriod}. */
+    /** Implements Kafka's {@code WithRetentionPeriod} for the subclasses that declare that interface. */
     public final long retentionPeriod() {
         return segments.retentionMs();
     }

@@ -13,14 +13,14 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The page cache that all stores of this process share. A changed page can be evicted only once a snapshot has it, so changed pages are bounded in
- * two steps: from half of the cache on, the {@link SnapshotThread} saves the store that has most; from three quarters on, writers do that themselves
- * before they go on. Any thread.
+ * The page cache that all stores of this process share. A dirty page can be evicted only after a snapshot has written it, so dirty pages are limited
+ * in two steps. When they fill half of the cache, the {@link SnapshotThread} snapshots the store with the most dirty pages. At three quarters,
+ * writers take that snapshot themselves before they continue. Thread-safe.
  */
 final class SharedCache {
     static final PageCache PAGES = new PageCache(StreamsSettings.MEMORY_MIN, PageDescriptor.PAGE_SIZE_DEFAULT, 4 << 20, true);
 
-    /** A store has at most 4 TiB. */
+    /** Limits each store to 4 TiB. */
     private static final int PAGES_MAX = 1 << 30;
     private static final AtomicInteger FALLBACKS_LOGGED = new AtomicInteger();
 
@@ -29,7 +29,7 @@ final class SharedCache {
 
     static PageArena newArena() {
         final PageArena arena = PAGES.newArena(PAGES_MAX);
-        // Each fallback is logged once in a process, however many stores it has.
+        // Log each platform fallback once per process, not once per store.
         final List<Fallbacks.Fallback> taken = Fallbacks.taken();
         for (int i = FALLBACKS_LOGGED.getAndAccumulate(taken.size(), Math::max); i < taken.size(); i++) {
             LoggerFactory.getLogger(SharedCache.class).warn(taken.get(i).message());
@@ -45,7 +45,10 @@ final class SharedCache {
         return PAGES.isDirtyFull();
     }
 
-    /** Before a write, without the lock of any store. Throws if there is no room because snapshots fail. */
+    /**
+     * Snapshots the stores with the most dirty pages until the cache has room for a write. The caller must not hold any store's lock. Throws if the
+     * cache stays full because snapshots fail.
+     */
     static void makeRoom() {
         if (!isFull()) {
             return;

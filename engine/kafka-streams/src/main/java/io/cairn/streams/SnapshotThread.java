@@ -6,14 +6,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The one thread that writes the snapshots of all stores of this process, within their rate limit unless the cache is filling up. It runs
- * while there are stores.
+ * The single background thread that writes the snapshots of all stores in this process. It obeys their rate limit unless dirty pages fill half of the
+ * cache. It exits when the last store closes.
  */
 final class SnapshotThread implements Runnable {
     private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** A store gives way to the next after so many slices. */
+    /** After writing this many slices for one store, the thread moves on to the next store. */
     private static final int SLICES_PER_TURN = 256;
-    /** Guards itself and {@link #isRunning}. */
+    /** The open stores. This list's monitor guards the list and {@link #isRunning}. */
     private static final List<StoreSnapshots> STORES = new ArrayList<>();
     private static boolean isRunning;
 
@@ -53,7 +53,7 @@ final class SnapshotThread implements Runnable {
                 serveWhileThereAreStores();
                 return;
             } catch (final OutOfMemoryError heapFull) {
-                // No other thread would take this one's place.
+                // Survive a full heap, because nothing would restart this thread.
                 pause(IDLE_NS);
             }
         }
@@ -79,7 +79,7 @@ final class SnapshotThread implements Runnable {
         }
     }
 
-    /** Writes one snapshot of the store with the most changed pages that can be saved. */
+    /** If dirty pages fill half of the cache, writes a snapshot of the store with the most dirty pages among those that can take one now. */
     private static boolean relieveCache(final List<StoreSnapshots> stores) {
         if (SharedCache.needsSnapshot()) {
             for (final StoreSnapshots store : SharedCache.dirtiestFirst(stores)) {
@@ -111,7 +111,7 @@ final class SnapshotThread implements Runnable {
 
     private static void pause(final long durationNs) {
         LockSupport.parkNanos(durationNs);
-        // An interrupt would close the next file that is written. The thread ends with the last store.
+        // Clear the interrupt flag, which would close the next file channel used. This thread stops only when the last store closes.
         Thread.interrupted();
     }
 }

@@ -12,9 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * The files of one store in the directory of its task, and those that RocksDB has for a store of the same name.
- */
+/** Manages one store's files in its task directory, including files that a RocksDB store of the same name left there. */
 final class StoreDirectory {
     private final StorageIo io = new MappedStorageIo();
     private final Path task;
@@ -35,7 +33,7 @@ final class StoreDirectory {
         return own.resolve("snapshots");
     }
 
-    /** Empty if RocksDB has no data of this store. */
+    /** Returns the directories of the RocksDB store with the same name; empty if there are none. */
     List<Path> rocksDbFiles() {
         final List<Path> found = new ArrayList<>();
         final Path table = task.resolve("rocksdb").resolve(name);
@@ -46,14 +44,15 @@ final class StoreDirectory {
         final List<String> all = Files.isDirectory(segments) ? io.list(segments) : List.of();
         final List<Path> matching = all.stream().filter(Pattern.compile(Pattern.quote(name) + "\\.-?\\d+").asMatchPredicate())
             .map(segments::resolve).toList();
-        // All segments go in one step, unless the store is named after a directory that holds other things.
+        // If the directory holds only this store's segments, return the directory itself so that they are removed atomically.
         found.addAll(!matching.isEmpty() && matching.size() == all.size() ? List.of(segments) : matching);
         return found;
     }
 
     /**
-     * RocksDB's files are removed whenever Cairn opens a store, so their presence means that RocksDB ran last. Then neither copy may be used again:
-     * the changelog may have dropped the tombstones that an old copy has missed. Cairn's goes first, so that a crash leaves the evidence in place.
+     * Deletes both Cairn's and RocksDB's copy of the store. Cairn removes RocksDB's files when it opens a store with a changelog, so their presence
+     * means that RocksDB ran last. Neither copy may be reused, because the changelog may have compacted away tombstones that a stale copy has missed.
+     * Cairn's copy is deleted first, so that after a crash RocksDB's files trigger this step again.
      */
     void takeOverFromRocksDb(final List<Path> files) throws IOException {
         discard();
@@ -70,7 +69,7 @@ final class StoreDirectory {
         }
     }
 
-    /** Removes what a crash left of a removal, and the scratch files of earlier releases. */
+    /** Deletes the remains of a removal that a crash interrupted, and the scratch files of earlier releases. */
     void clean() throws IOException {
         Utils.delete(trash().toFile());
         Utils.delete(own.resolve("scratch").toFile());
@@ -80,7 +79,7 @@ final class StoreDirectory {
         return own.resolve("removed");
     }
 
-    /** Renames first, so that a crash leaves all of the directory or nothing. */
+    /** Deletes a directory atomically: it is renamed first, so a crash cannot leave part of it under its old name. */
     private void remove(final Path directory) throws IOException {
         Files.createDirectories(own);
         Files.move(directory, trash(), StandardCopyOption.ATOMIC_MOVE);

@@ -17,14 +17,14 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * A range of one table after another. Like Kafka's iterators over RocksDB, it shows each table as it was when the iterator reached it.
+ * Iterates over a key range in a sequence of tables. Like Kafka's RocksDB iterators, it sees each table as it was when the iterator reached it.
  *
- * <p>Rows are copied in batches under the lock of the store. A range that ends within its first batch holds no pages; a longer one pins the version
- * that it began with.
+ * <p>Rows are copied in batches under the store's lock. A range that fits in one batch pins no pages. A longer range pins the version that it started
+ * on.
  *
- * <p>Owner: one reader. The pin and the cursor are guarded by the lock of the store.
+ * <p>Used by one reader at a time. The store's lock guards the pin and the cursor.
  *
- * @param <K> what a key is to the caller.
+ * @param <K> the type of key returned to the caller.
  */
 final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     private static final int BATCH_ROWS_MIN = 16;
@@ -37,9 +37,9 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     private final boolean isCommitted;
     private final Function<byte[], K> keys;
     private final Deque<KeyValue<K, byte[]>> rows = new ArrayDeque<>(BATCH_ROWS_MIN);
-    /** Null between two tables. */
+    /** The table being read; null between two tables. */
     private Source source;
-    /** The last stored key that was read from the source; null before its first batch. */
+    /** The stored key after which the next batch resumes; null before the first batch of a table. */
     private byte[] lastKey;
     private Pin pin;
     private BTreeCursor pinnedCursor;
@@ -48,11 +48,10 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     private boolean isStrict;
 
     /**
-     * A table to read.
+     * One table for the iterator to scan.
      *
-     * @param table    with the keys.
-     * @param values   the table with the values, if the first is an index; else null.
-     * @param valueKey turns a key of the index into a key of that table.
+     * @param values the table that holds the values if {@code table} is an index; otherwise null.
+     * @param valueKey maps an index key to the corresponding key in {@code values}.
      */
     record Source(Table table, Table values, UnaryOperator<byte[]> valueKey) {
         Source(final Table table) {
@@ -60,7 +59,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         }
     }
 
-    /** Reads nothing before it is asked for a row. It ends when it or its store is closed, as Kafka requires of window and session stores. */
+    /** Creates an iterator that reads lazily. After it or its store is closed it has no more rows, as Kafka requires of window and session stores. */
     StoreIterator(
         final StorePages pages, final List<Source> sources, final KeyRange range, final boolean isCommitted, final Function<byte[], K> keys) {
         this.pages = pages;
@@ -70,7 +69,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         this.keys = keys;
     }
 
-    /** Shows one table as it is now. It throws once it or its store is closed. */
+    /** Returns an iterator over the current contents of one table. The iterator throws if it is used after it or its store is closed. */
     static <K> StoreIterator<K> ofTable(
         final StorePages pages, final Table table, final KeyRange range, final boolean isCommitted, final Function<byte[], K> keys) {
         final StoreIterator<K> iterator = new StoreIterator<>(pages, List.of(new Source(table)), range, isCommitted, keys);
@@ -120,7 +119,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         }
     }
 
-    /** False at the end of the source. */
+    /** Copies the next batch of rows. Returns false if the end of the current table was reached. */
     private boolean readBatch() {
         final Pin version = pin == null ? pages.version(isCommitted) : pin;
         final BTreeCursor cursor = pinnedCursor == null ? pages.cursor(source.table, version) : pinnedCursor;
@@ -137,7 +136,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
             if (i > 0 || !Arrays.equals(scan.key(), resumeKey)) {
                 bytes += take(scan, version);
                 if (i >= batchRows || bytes >= BATCH_BYTES) {
-                    // The caller may change the array that it was given.
+                    // Clone the key, because the application may modify the array that it receives.
                     lastKey = scan.key().clone();
                     return true;
                 }
@@ -146,7 +145,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         return false;
     }
 
-    /** Returns the bytes copied. */
+    /** Copies the scan's current row unless it is filtered out. Returns the number of bytes copied. */
     private int take(final TreeScan scan, final Pin version) {
         final byte[] key = range.select().apply(scan.key());
         if (key == null) {
@@ -157,7 +156,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         return key.length + value.length;
     }
 
-    /** Gives up the pinned version: a further batch is read from the state of that moment. Under the lock of the store. */
+    /** Releases the pinned version, so that the next batch reads the latest state. The caller holds the store's lock. */
     void release() {
         if (pin != null) {
             pin.release();

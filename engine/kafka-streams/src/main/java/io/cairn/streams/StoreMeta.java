@@ -8,9 +8,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * The table that says which changelog offsets and input position a state includes. Guarded by the lock of the {@link StorePages}.
- */
+/** The metadata table, which records the changelog offsets and input position of a store's state. Guarded by the lock of the {@link StorePages}. */
 final class StoreMeta {
     static final String TABLE = "meta";
 
@@ -42,12 +40,12 @@ final class StoreMeta {
         return Map.copyOf(offsets);
     }
 
-    /** Null before the first commit. */
+    /** Returns the serialized input position, or null before the first commit. */
     byte[] position() {
         return table.get(POSITION);
     }
 
-    /** Whether the state has writes of a Kafka transaction that may have been aborted. */
+    /** Returns true if the state contains writes of a Kafka transaction that may have been aborted. */
     boolean hasOpenTransaction() {
         return table.get(OPEN_TRANSACTION) != null;
     }
@@ -57,11 +55,10 @@ final class StoreMeta {
     }
 
     /**
-     * Records a commit.
+     * Records the changelog offsets and input position of a commit.
      *
-     * @param committed by partition, null for one that is no longer known; none at all to forget all offsets.
-     * @param position  of the inputs.
-     * @return whether the table changed.
+     * @param committed the offset for each partition. A null offset clears that partition, and an empty map clears all offsets.
+     * @return true if the table changed.
      */
     boolean commit(final Map<TopicPartition, Long> committed, final byte[] position) {
         boolean isChanged = put(POSITION, position) | put(OPEN_TRANSACTION, null);

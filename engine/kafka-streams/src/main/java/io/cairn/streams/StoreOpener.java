@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Decides what becomes of the files that a store finds: they are used, migrated, or discarded so that Kafka Streams restores from the changelog. The
- * only copy of a store without a changelog is never discarded, unless it may hold an aborted transaction.
+ * Opens a store and decides whether to use, migrate or discard its existing files. After a discard, Kafka Streams restores from the changelog. A
+ * store without a changelog has no other copy, so its files are discarded only if they may contain an aborted transaction.
  */
 final class StoreOpener {
     private static final Logger LOG = LoggerFactory.getLogger(StoreOpener.class);
@@ -21,7 +21,7 @@ final class StoreOpener {
     private final String changelogTopic;
     private final StoreDirectory directory;
 
-    /** @param changelogTopic null if the store has none, or its context does not tell. */
+    /** @param changelogTopic null if the store has no changelog, or if its context does not expose the topic. */
     StoreOpener(final PagedStore store, final File taskDirectory, final StreamsSettings settings, final String changelogTopic) {
         this.store = store;
         this.taskDirectory = taskDirectory;
@@ -34,7 +34,7 @@ final class StoreOpener {
         directory.clean();
         final List<Path> rocksDbFiles = directory.rocksDbFiles();
         if (changelogTopic != null) {
-            // First the offset, then the data that it belongs to.
+            // Remove the checkpointed offset before the data, so that a crash cannot leave an offset without its data.
             CheckpointFile.removeEntries(taskDirectory, changelogTopic);
             if (!rocksDbFiles.isEmpty()) {
                 LOG.info("Store {} was last kept in RocksDB: removing {} and restoring from the changelog", store.name(), rocksDbFiles);
@@ -69,7 +69,7 @@ final class StoreOpener {
         LOG.warn("Store {} has no changelog, and does not see the data that RocksDB has in {}", store.name(), rocksDb);
     }
 
-    /** Null if the state can be used. */
+    /** Returns why the local state must be discarded, or null if it can be used. */
     private String reasonToDiscard(final StorePages pages) {
         synchronized (pages) {
             if (pages.meta().hasOpenTransaction()) {

@@ -18,16 +18,16 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The state of one store: its tables, and the changelog offsets that they include.
+ * The state of one store: its tables and the changelog offsets that they reflect.
  *
- * <p>{@link #commit} writes the offsets into a table: nothing is copied, and nothing synced. A snapshot normally holds the state of a commit, so
- * after a crash the store opens with the offsets that belong to it. Restored records are committed from the start; a snapshot that has some beyond
- * its offsets only makes Kafka Streams apply them again. A transactional store pins the committed state before its first write after a commit.
+ * <p>{@link #commit} only writes the offsets into a table; it does no copying and no fsync. A snapshot normally captures the state at a commit, so
+ * after a crash the store opens with matching offsets. Restored records count as committed. If a snapshot contains restored records beyond its
+ * offsets, Kafka Streams simply applies them again. A transactional store pins the committed state before the first write after each commit.
  *
- * <p>Every method takes the lock of this object; a caller with several steps holds it around them.
+ * <p>Methods synchronize on this object. A caller holds the same lock to make several steps atomic.
  */
 final class StorePages {
-    /** Counted for each change besides its key and value. */
+    /** The overhead that is counted for each change, in addition to its key and value bytes. */
     private static final int ENTRY_BYTES = 32;
 
     private final String name;
@@ -37,36 +37,39 @@ final class StorePages {
     private final StoreMeta meta;
     private final PinnedIterators iterators;
     private volatile boolean isClosed;
-    /** Neither a snapshot nor a record has been seen: no offset can belong to this. */
+    /** True until a snapshot is loaded or a record is written. Such an empty store must not record changelog offsets. */
     private boolean isBlank;
     private boolean isRestoring;
     private volatile Throwable failure;
-    /** The state of the last commit; null unless the store is transactional and was written since. */
+    /** Pins the state of the last commit; null unless the store is transactional and has uncommitted writes. */
     private Pin committed;
-    /** The state as it is now, for iterators; null since a change. */
+    /** Pins the current state so that iterators can share it. Every change resets it to null. */
     private Pin current;
-    /** The state of a commit at which a snapshot was due, until the snapshot begins. */
+    /** The state captured at a commit when a snapshot was due, held until that snapshot begins; otherwise null. */
     private Version waiting;
     private long uncommittedBytes;
-    /** Committed, and in no snapshot. */
+    /** Bytes that are committed but not yet in a snapshot. */
     private long unsavedBytes;
-    /** Restored since the last commit, and in no snapshot. They make none due: without their offsets it would not shorten the next restore. */
+    /**
+     * Bytes restored since the last commit and not yet in a snapshot. They do not trigger a snapshot, because without their offsets it would not
+     * shorten the next restore.
+     */
     private long restoredBytes;
-    /** Whether there are uncommitted writes that no snapshot has. */
+    /** True if there are uncommitted writes that are not in any snapshot. */
     private boolean hasUnsavedWrites;
     private long savedNs = System.nanoTime();
 
-    /** A state for a snapshot, and how many committed bytes it has that the snapshot before lacks. */
+    /** A pinned state to snapshot, with the number of committed bytes that changed since the previous snapshot. */
     record Version(Tables tables, Pin pin, long bytes) {
     }
 
-    /** Which state a snapshot is wanted of. */
+    /** Selects which state to snapshot, and under which condition. */
     enum Need {
-        /** The committed one, if interval or size say so. */
+        /** Snapshot the committed state if the time interval or the threshold of changed bytes has been reached. */
         DUE,
-        /** The committed one, if no snapshot has it. */
+        /** Snapshot the committed state if it changed since the last snapshot. */
         COMMITTED,
-        /** The current one, even with uncommitted writes; the committed one of a transactional store. */
+        /** Snapshot the current state, including uncommitted writes. A transactional store snapshots its committed state instead. */
         CURRENT
     }
 
@@ -96,7 +99,7 @@ final class StorePages {
         return iterators;
     }
 
-    /** A table by name, created if there is none. */
+    /** Returns the table with this name, creating it if necessary. */
     synchronized Table table(final String table) {
         Table found = byName.get(table);
         if (found == null) {
@@ -108,7 +111,7 @@ final class StorePages {
         return found;
     }
 
-    /** Of all tables with entries of the store. */
+    /** Returns the names of all tables except the metadata table. */
     synchronized List<String> tableNames() {
         final List<String> names = new ArrayList<>();
         tables.forEach((id, table, size) -> names.add(table));
@@ -129,7 +132,7 @@ final class StorePages {
         }
     }
 
-    /** Removes the key if the value is null. */
+    /** Stores the value, or removes the key if the value is null. */
     synchronized void put(final Table table, final byte[] key, final byte[] value) {
         beforeChange((long)key.length + (value == null ? 0 : value.length));
         try {
@@ -139,7 +142,7 @@ final class StorePages {
         }
     }
 
-    /** Makes changes that need no commit, because they repeat what was committed before. Call it without the lock. */
+    /** Runs changes that count as already committed, such as restored or migrated records. The caller must not hold the lock. */
     void restore(final Runnable changes) {
         SharedCache.makeRoom();
         synchronized (this) {
@@ -174,7 +177,7 @@ final class StorePages {
         }
     }
 
-    /** The state as it is now, held by the pin alone: pages that nobody holds are reused at once. */
+    /** Freezes and pins the current state. The pin is the only reference to that version, so its pages can be reused as soon as it is released. */
     private Pin freeze() {
         tables.freeze();
         final Pin pin = tables.pinNewest();
@@ -182,12 +185,12 @@ final class StorePages {
         return pin;
     }
 
-    /** What a reader sees while it holds the lock; null for the current state. */
+    /** Returns the version to read, or null to read the current state. The result is valid only while the caller holds the lock. */
     synchronized Pin version(final boolean isCommitted) {
         return isCommitted ? committed : null;
     }
 
-    /** What a reader sees now, for longer. The caller releases it. */
+    /** Pins the committed or current state so that it stays readable after the lock is released. The caller must release the pin. */
     synchronized Pin pin(final boolean isCommitted) {
         if (isCommitted && committed != null) {
             return committed.again();
@@ -196,7 +199,7 @@ final class StorePages {
         return current.again();
     }
 
-    /** Null if the version lacks the table. */
+    /** Returns a cursor on the table in the given version (null means the current state). Returns null if the table does not exist there. */
     synchronized BTreeCursor cursor(final Table table, final Pin version) {
         if (version == null) {
             return table.cursor();
@@ -229,12 +232,12 @@ final class StorePages {
         return version == null ? table.size() : tables.view(version).table(table.id()).size();
     }
 
-    /** Needs no lock. */
+    /** May be called without holding the lock. */
     boolean isOpen() {
         return !isClosed;
     }
 
-    /** Precedes every operation, and waits while the cache is short of frames. Needs no lock. */
+    /** Waits while the cache is short of frames, then throws if the store is closed or has failed. Called before every operation; needs no lock. */
     void checkReadable() {
         arena().memory().awaitFrames();
         if (isClosed) {
@@ -245,7 +248,7 @@ final class StorePages {
         }
     }
 
-    /** The state may be half changed: it is neither read nor saved from now on. */
+    /** Marks the store as failed and returns the exception to throw. The state may be partly updated, so it is never read or saved again. */
     synchronized ProcessorStateException fail(final Throwable cause) {
         failure = failure == null ? cause : failure;
         return failed();
@@ -255,7 +258,7 @@ final class StorePages {
         return new ProcessorStateException("Store " + name + " has failed and must be reopened: " + failure, failure);
     }
 
-    /** The changelog up to these offsets is in the state; see {@link StoreMeta#commit}. */
+    /** Commits all writes and records the changelog offsets that they reflect; see {@link StoreMeta#commit}. */
     synchronized void commit(final Map<TopicPartition, Long> offsets, final byte[] position) {
         checkReadable();
         if (isBlank) {
@@ -278,7 +281,7 @@ final class StorePages {
             committed = null;
         }
         if (!settings.isTransactional() && waiting == null && isDue()) {
-            // The next write would make this state unreachable.
+            // Pin the committed state now, because the next write would modify it before the snapshot begins.
             waiting = capture(freeze());
         }
     }
@@ -300,7 +303,7 @@ final class StorePages {
             unsavedBytes > 0 && System.nanoTime() - savedNs >= TimeUnit.MILLISECONDS.toNanos(settings.snapshotIntervalMs());
     }
 
-    /** The state to write a snapshot of; null if there is none for that need. The caller releases its pin. */
+    /** Returns the state to snapshot, or null if no snapshot is needed or possible. The caller must release the state's pin. */
     synchronized Version takeVersion(final Need need) {
         final Version earlier = waiting;
         waiting = null;
@@ -340,13 +343,13 @@ final class StorePages {
         return version;
     }
 
-    /** The snapshot of a version was not written. */
+    /** Marks a version's changes as unsaved again after its snapshot failed. */
     synchronized void notSaved(final Version version) {
         unsavedBytes += version.bytes;
         hasUnsavedWrites = uncommittedBytes > 0;
     }
 
-    /** Frees a few pages of dropped tables and old versions; false if there are none. */
+    /** Frees a few pages of dropped tables and old versions. Returns false if there was nothing to free. */
     synchronized boolean tidy() {
         try {
             return !isClosed && failure == null && arena().tidy() > 0;
@@ -355,14 +358,14 @@ final class StorePages {
         }
     }
 
-    /** Ends all reading and writing; a last snapshot can still be taken. */
+    /** Rejects all further reads and writes. A final snapshot can still be taken. */
     synchronized void close() {
         isClosed = true;
         iterators.releaseAll();
         forgetCurrent();
     }
 
-    /** Gives the memory back, after the last snapshot. */
+    /** Frees the store's pages. Call it after the final snapshot. */
     synchronized void free() {
         if (waiting != null) {
             waiting.pin.release();

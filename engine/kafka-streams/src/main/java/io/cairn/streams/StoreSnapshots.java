@@ -19,19 +19,19 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
 /**
- * The snapshots of one store. The {@link SnapshotThread} writes them slice by slice; a thread that has to wait for one writes it itself, without a
- * rate limit.
+ * Writes and loads the snapshots of one store. The {@link SnapshotThread} writes them slice by slice. A thread that must wait for a snapshot writes
+ * it itself, without a rate limit.
  *
- * <p>The files are guarded by a lock of their own, which is taken before that of the {@link StorePages}.
+ * <p>The files have their own lock, which must be taken before the lock of the {@link StorePages}.
  */
 final class StoreSnapshots {
-    /** Of the tables; see docs/kafka-streams.md. */
+    /** The format version of the tables, described in docs/kafka-streams.md. */
     static final int TABLES_VERSION = 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreSnapshots.class);
-    /** Each snapshot of a chain keeps a file open, and a process has hundreds of stores. */
+    /** Keeps snapshot chains short, because each snapshot in a chain holds a file open and a process may have hundreds of stores. */
     private static final int CHAIN_MAX = 16;
-    /** A thread may have to wait for a snapshot, so it cleans in small steps. */
+    /** Kept low so that cleaning proceeds in small steps, because a stream thread may have to wait for a snapshot. */
     private static final long SMALL_STATE_BYTES = 1 << 20;
     private static final int SLICE_BYTES = 128 << 10;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(10);
@@ -39,10 +39,10 @@ final class StoreSnapshots {
     private final SnapshotStore store;
     private final StorePages pages;
     private final long bytesPerSecond;
-    /** The snapshot in progress and its state; null if there is none. */
+    /** The writer of the snapshot in progress; null if there is none. */
     private volatile SnapshotWriter writer;
     private StorePages.Version writing;
-    /** After a failed snapshot tidying goes on, because it frees the space that the next one may need. */
+    /** The earliest time for a new snapshot after a failure. Cleanup has a separate retry time, because it frees space that the retry may need. */
     private long retryNs = System.nanoTime();
     private long tidyRetryNs = retryNs;
     private boolean isClosed;
@@ -53,7 +53,7 @@ final class StoreSnapshots {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Opens the newest intact snapshot, or an empty state. A store without a changelog keeps a second snapshot in case one is damaged. */
+    /** Loads the newest intact snapshot, or starts empty. A store without a changelog keeps a fallback snapshot in case the newest is damaged. */
     static StoreSnapshots open(final String name, final StoreDirectory directory, final StreamsSettings settings, final boolean hasChangelog) {
         SharedCache.PAGES.capacityBytes(settings.memoryBytes());
         final SnapshotStore store = new SnapshotStore(new SnapshotContext()
@@ -96,7 +96,7 @@ final class StoreSnapshots {
         }
     }
 
-    /** A store without a changelog must not start empty in place of its only copy. */
+    /** Throws if damaged snapshots exist, because a store without a changelog would otherwise start empty and lose its only copy. */
     private static void checkNothingLost(final StoreDirectory directory, final RestoreReport report) {
         final Stream<String> setAside = directory.io().list(directory.snapshots()).stream().filter(entry -> entry.endsWith(".damaged"));
         Stream.concat(report.findings().stream().map(SnapshotFinding::toString), setAside).findFirst().ifPresent(damage -> {
@@ -109,16 +109,16 @@ final class StoreSnapshots {
         return pages;
     }
 
-    /** 0 for no limit. */
+    /** Returns the rate limit of background snapshots; 0 means no limit. */
     long bytesPerSecond() {
         return bytesPerSecond;
     }
 
     /**
-     * One slice of a snapshot, or of deleting old ones.
+     * Writes one slice of a snapshot, or does one step of deleting old snapshots.
      *
-     * @param need for which a snapshot is begun.
-     * @return the bytes written; negative if there was nothing to do.
+     * @param need the condition under which a new snapshot is started.
+     * @return the number of bytes written, or -1 if no work was done.
      */
     long doWork(final StorePages.Need need) {
         if (!lock.tryLock()) {
@@ -143,7 +143,7 @@ final class StoreSnapshots {
             LOG.warn("Snapshots of store {} are interrupted: after a crash more of its changelog is replayed", pages.name(), ex);
             return -1;
         } catch (final Error fatal) {
-            // The thread goes on for the other stores, and this one tells the application.
+            // Fail only this store, whose next call will throw. The snapshot thread continues with the other stores.
             retryNs = System.nanoTime() + RETRY_NS;
             tidyRetryNs = retryNs;
             LOG.error("Snapshots of store {} have failed", pages.name(), pages.fail(fatal));
@@ -161,7 +161,7 @@ final class StoreSnapshots {
         return store.doWork(System.nanoTime()) > 0 | pages.tidy();
     }
 
-    /** Any thread. */
+    /** Returns true while a snapshot is in progress. Any thread may call this. */
     boolean isWriting() {
         return writer != null;
     }
@@ -197,7 +197,7 @@ final class StoreSnapshots {
         }
     }
 
-    /** Returns when a snapshot has the state. Call it without the lock of the pages. */
+    /** Blocks until the requested state is in a snapshot. The caller must not hold the lock of the {@link StorePages}. */
     void save(final StorePages.Need need) {
         withFiles(() -> {
             finish();
@@ -207,7 +207,7 @@ final class StoreSnapshots {
         });
     }
 
-    /** Saves the current state unless the cache has room by the time it can begin. */
+    /** Finishes any snapshot in progress, then snapshots the current state if the cache is still full. */
     void saveIfFull() {
         withFiles(() -> {
             finish();
@@ -218,7 +218,7 @@ final class StoreSnapshots {
     }
 
     private void withFiles(final Runnable work) {
-        // An interrupt would close the file that is being written.
+        // Clear the interrupt flag for now, because it would close the file channel being written.
         final boolean isInterrupted = Thread.interrupted();
         lock.lock();
         try {
@@ -235,7 +235,10 @@ final class StoreSnapshots {
         }
     }
 
-    /** A snapshot whose cleaning meets damage fails and sets those files aside. The next one is written from memory. */
+    /**
+     * Runs the work, and retries once if it found damage. If cleaning reads a damaged file, the snapshot fails and the file is quarantined. The retry
+     * then writes those pages from memory.
+     */
     private void runDespiteDamage(final Runnable work) {
         final long damagedBefore = store.damage().damagedCount();
         try {
@@ -254,7 +257,7 @@ final class StoreSnapshots {
         }
     }
 
-    /** Closes the files and frees the pages, without a further snapshot. */
+    /** Closes the files and frees the pages without taking another snapshot. */
     void close() {
         pages.close();
         SnapshotThread.remove(this);
@@ -264,7 +267,7 @@ final class StoreSnapshots {
                 isClosed = true;
                 writer = null;
                 store.close();
-                // So that the next start does not meet the same page again.
+                // Quarantine files with damaged pages, so that the next start does not read them again.
                 store.setAsideDamaged(pages.arena());
             }
         } finally {

@@ -9,15 +9,15 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * What an application's configuration says of its stores, beside what Kafka Streams has names for.
+ * The settings of Cairn's stores, read from the application's Kafka Streams configuration.
  *
- * @param memoryBytes           of the page cache that all stores of the process share.
- * @param snapshotIntervalMs    after so long a committed change is in a snapshot.
- * @param snapshotChangedBytes  so many changed bytes are written earlier.
- * @param snapshotBytesPerSecond that snapshots may write; 0 for no limit.
- * @param isTransactional       whether Kafka Streams was told that its stores keep what is committed.
- * @param isExactlyOnce         whether uncommitted writes may belong to a transaction that is aborted.
- * @param isUpgrading           whether {@code upgrade.from} is set.
+ * @param memoryBytes the capacity of the page cache that all stores of the process share.
+ * @param snapshotIntervalMs the time after which committed changes trigger a snapshot.
+ * @param snapshotChangedBytes the number of changed bytes that triggers a snapshot before that time.
+ * @param snapshotBytesPerSecond the rate limit of background snapshots; 0 for no limit.
+ * @param isTransactional whether {@code enable.transactional.statestores} is set and supported.
+ * @param isExactlyOnce whether processing is exactly-once, so that uncommitted writes may be aborted.
+ * @param isUpgrading whether {@code upgrade.from} is set.
  */
 record StreamsSettings(
     long memoryBytes,
@@ -36,7 +36,7 @@ record StreamsSettings(
     private static final long INTERVAL_MS = 60_000;
     private static final long CHANGED_BYTES = 64L << 20;
     private static final long BYTES_PER_SECOND = 128L << 20;
-    /** Read once, because a process may open thousands of stores. */
+    /** The cgroup memory limit. It is read only once, because a process may open thousands of stores. */
     private static final long GROUP_BYTES = ControlGroup.memoryBytes(Path.of("/"));
 
     static StreamsSettings of(final Map<String, Object> configuration) {
@@ -51,7 +51,7 @@ record StreamsSettings(
             configuration.get(StreamsConfig.UPGRADE_FROM_CONFIG) != null);
     }
 
-    /** Half of what the machine, or its container, has beside the heap. */
+    /** Returns half of the machine's or container's memory that remains after the maximum heap. */
     private static long defaultMemoryBytes() {
         final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         return Math.max(MEMORY_MIN, (Math.min(system.getTotalMemorySize(), GROUP_BYTES) - Runtime.getRuntime().maxMemory()) / 2);
@@ -68,7 +68,7 @@ record StreamsSettings(
                 return number;
             }
         } catch (final NumberFormatException ignore) {
-            // Said below.
+            // Fall through to the ConfigException.
         }
         throw new ConfigException(key, value, "give a whole number from " + least + " on");
     }

@@ -6,7 +6,8 @@ import io.cairn.fsm.page.ValueView;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The current state of one tree, by byte arrays and with keys of any length. Guarded by the lock of its {@link StorePages}, which makes all changes.
+ * Wraps the current version of one B-tree with a byte-array API that accepts keys of any length. Guarded by the lock of the {@link StorePages},
+ * through which all changes are made.
  */
 final class Table {
     private final BTree tree;
@@ -32,7 +33,7 @@ final class Table {
         isDropped = true;
     }
 
-    /** The one cursor of the table, for a scan that ends before the lock is released; null if the table was dropped. */
+    /** Returns the table's shared cursor, or null if the table was dropped. The scan must end before the store's lock is released. */
     BTreeCursor cursor() {
         if (cursor == null && !isDropped) {
             cursor = tree.cursor();
@@ -40,7 +41,7 @@ final class Table {
         return isDropped ? null : cursor;
     }
 
-    /** Removes the key if the value is null. */
+    /** Stores the value, or removes the key if the value is null. */
     void put(final byte[] key, final byte[] value) {
         final boolean isLong = LongKeys.isLong(key);
         keyView.wrap(isLong ? LongKeys.storedKey(key) : key);

@@ -22,9 +22,9 @@ import org.apache.kafka.streams.state.internals.WrappedStateStore;
 import java.util.Map;
 
 /**
- * Shows Kafka Streams that a window store is ordered by time. Its record cache merges ranges with the store's, and does so in time order only if it
- * finds one particular class of its own inside the store. So an instance of that class is the wrapped store, but it is never opened: all calls go to
- * Cairn's.
+ * Makes Kafka Streams treat a Cairn window store as time-ordered. Kafka's record cache merges its ranges with the store's in time order only if the
+ * store wraps a {@code RocksDBTimeOrderedWindowStore}. This class therefore wraps such an instance as a marker, never opens it, and delegates all
+ * calls to the Cairn store.
  */
 class TimeOrderedWindowStore extends WrappedStateStore<StateStore, Bytes, byte[]> implements WindowStore<Bytes, byte[]>, TimestampedBytesStore {
     private final CairnWindowStore store;
@@ -34,7 +34,7 @@ class TimeOrderedWindowStore extends WrappedStateStore<StateStore, Bytes, byte[]
         this.store = store;
     }
 
-    /** The same with values that begin with headers. */
+    /** A time-ordered window store whose values begin with headers. */
     static final class WithHeaders extends TimeOrderedWindowStore implements HeadersBytesStore {
         WithHeaders(final StateStore marker, final CairnWindowStore store) {
             super(marker, store);

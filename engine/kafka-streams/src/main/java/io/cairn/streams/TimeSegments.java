@@ -15,10 +15,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Entries with a time, in a table for each interval of it: what is older than the retention is dropped with its table. Records expire at the same
- * moments as in Kafka's segments, which operators that emit on window close depend on.
+ * Stores window or session entries in segments, with one table per time interval. A segment is dropped when it is older than the retention. Records
+ * expire at the same moments as in Kafka's segments, because operators that emit on window close depend on that.
  *
- * <p>Keys are those of the changelog: the application's key, then times. Guarded by the lock of the {@link StorePages}.
+ * <p>Keys are passed in changelog format: the application's key followed by timestamps. Guarded by the lock of the {@link StorePages}.
  */
 final class TimeSegments {
     private static final Logger LOG = LoggerFactory.getLogger(TimeSegments.class);
@@ -32,23 +32,23 @@ final class TimeSegments {
     private Sensor droppedRecords;
     private long streamTimeMs = -1;
 
-    /** The index is null unless the order is {@link Layout.Order#INDEXED}. */
+    /** The tables of one time interval. The index table is null unless the order is {@link Layout.Order#INDEXED}. */
     private record Segment(Table entries, Table index) {
     }
 
     /**
-     * What an iterator was asked for.
+     * The parameters of a range query.
      *
-     * @param keys      bounds in key order; null for a query by time alone.
-     * @param timeFrom  no entry is earlier.
-     * @param timeTo    and none later.
-     * @param isForward in time and within a segment.
-     * @param isWanted  decides on each key within those bounds.
+     * @param keys the bounds in key order; null for a query by time only.
+     * @param timeFrom the earliest time to return, inclusive.
+     * @param timeTo the latest time to return, inclusive.
+     * @param isForward true for ascending order, both across segments and within each segment.
+     * @param isWanted filters the keys within the bounds.
      */
     record Selection(Bounds keys, long timeFrom, long timeTo, boolean isForward, Predicate<byte[]> isWanted) {
     }
 
-    /** Least and greatest key; null for no bound. */
+    /** The lowest and highest key of a query; null means unbounded. */
     record Bounds(Bytes from, Bytes to) {
     }
 
@@ -70,7 +70,7 @@ final class TimeSegments {
         return retentionMs;
     }
 
-    /** Created if there is none. */
+    /** Returns the segment with this id, creating it if necessary. */
     private Segment segment(final long id) {
         Segment segment = segments.get(id);
         if (segment == null) {
@@ -81,17 +81,17 @@ final class TimeSegments {
         return segment;
     }
 
-    /** The time that decides on expiry: the start of a window, the end of a session. */
+    /** Returns the timestamp that determines when an entry expires: the start of a window, or the end of a session. */
     long time(final byte[] key) {
         return ByteBuffer.wrap(key).getLong(key.length - layout.kind().suffixBytes);
     }
 
-    /** Time goes on, whatever becomes of the record. */
+    /** Advances stream time to the key's timestamp. This happens even for records that are then dropped. */
     void observe(final byte[] key) {
         streamTimeMs = Math.max(streamTimeMs, time(key));
     }
 
-    /** Puts or, if the value is null, removes; false if its segment has expired. */
+    /** Stores the value, or removes the key if the value is null, and drops expired segments. Returns false if the key's own segment has expired. */
     boolean put(final byte[] key, final byte[] value) {
         observe(key);
         final long id = time(key) / layout.intervalMs();
@@ -108,12 +108,12 @@ final class TimeSegments {
         return true;
     }
 
-    /** Puts without letting time go on. */
+    /** Stores a migrated entry without advancing stream time. */
     void migrate(final byte[] key, final byte[] value) {
         write(segment(time(key) / layout.intervalMs()), key, value);
     }
 
-    /** Drops no segment. */
+    /** Removes an entry. Unlike a put, this does not drop expired segments. */
     void remove(final byte[] key) {
         observe(key);
         final Segment segment = segments.get(time(key) / layout.intervalMs());
@@ -129,7 +129,7 @@ final class TimeSegments {
         }
     }
 
-    /** A put of the application: what comes too late is counted. */
+    /** Handles a put from the application. A record that arrives after its segment expired is counted in the dropped-records metric. */
     void process(final byte[] key, final byte[] value) {
         if (put(key, value)) {
             store.processed();
@@ -144,13 +144,13 @@ final class TimeSegments {
         return segment == null ? null : pages.get(segment.entries, layout.storedKey(key), isCommitted);
     }
 
-    /** The earliest time from the given one on that has not expired. Kafka's windows in time order last a millisecond longer. */
+    /** Returns {@code from} or the earliest unexpired time, whichever is later. As in Kafka, time-ordered windows expire one millisecond later. */
     long leastTime(final long from) {
         final boolean isInclusive = layout.kind() == Layout.Kind.WINDOWS && layout.order() != Layout.Order.KEY;
         return Math.max(from, streamTimeMs - retentionMs + (isInclusive ? 0 : 1));
     }
 
-    /** Over the segments that there are now. */
+    /** Returns an iterator over the matching segments that exist now. It does not see segments created later. */
     <K> StoreIterator<K> iterator(final Selection selection, final boolean isCommitted, final Function<byte[], K> keys) {
         final boolean isIndexUsed = layout.order() == Layout.Order.INDEXED && selection.keys != null;
         final List<StoreIterator.Source> sources = new ArrayList<>();
@@ -174,7 +174,7 @@ final class TimeSegments {
 
     private KeyRange byTime(final Selection selection) {
         final byte[] from = ByteBuffer.allocate(Long.BYTES).putLong(Math.max(0, selection.timeFrom)).array();
-        // Unsigned, so the greatest time has a successor too.
+        // Keys compare as unsigned bytes, so the bound is still correct if timeTo + 1 overflows.
         final byte[] to = ByteBuffer.allocate(Long.BYTES).putLong(selection.timeTo + 1).array();
         return new KeyRange(from, to, selection.isForward, stored -> {
             final byte[] key = layout.changelogKey(stored);
@@ -182,7 +182,7 @@ final class TimeSegments {
         });
     }
 
-    /** Is the application's part of a key between two others? Null is no bound. */
+    /** Returns true if the application's part of the key lies within the inclusive bounds. A null bound means unbounded. */
     boolean isKeyWithin(final byte[] key, final Bytes least, final Bytes greatest) {
         final int length = key.length - layout.kind().suffixBytes;
         return (least == null || Arrays.compareUnsigned(key, 0, length, least.get(), 0, least.get().length) >= 0) &&

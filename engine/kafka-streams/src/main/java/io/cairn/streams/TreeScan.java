@@ -8,7 +8,8 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Walks a tree from one key to another, either way, while the tree does not change. It shows {@link LongKeys} in their full form and order.
+ * Scans a key range of a B-tree in either direction. The tree must not change during the scan. {@link LongKeys} are decoded and returned in the order
+ * of their full keys.
  */
 final class TreeScan {
     private final BTreeCursor cursor;
@@ -16,19 +17,18 @@ final class TreeScan {
     private final byte[] to;
     private final boolean isForward;
     private final UnsafeBuffer view = new UnsafeBuffer(0, 0);
-    /** The long keys with one prefix that are still to come; null outside such a group. */
+    /** The remaining long keys that share the current prefix, in scan order; null if the current key is not a long key. */
     private NavigableSet<byte[]> group;
     private boolean isStarted;
     private boolean isEnded;
     private byte[] key;
 
     /**
-     * Stands before the first entry.
+     * Creates a scan that is positioned before the first entry.
      *
-     * @param cursor    of the tree.
-     * @param from      least key; null for the first.
-     * @param to        greatest key; null for the last.
-     * @param isForward false to begin with the greatest.
+     * @param from the lowest key, inclusive; null for no lower bound.
+     * @param to the highest key, inclusive; null for no upper bound.
+     * @param isForward true for ascending order, false for descending.
      */
     TreeScan(final BTreeCursor cursor, final byte[] from, final byte[] to, final boolean isForward) {
         this.cursor = cursor;
@@ -37,14 +37,14 @@ final class TreeScan {
         this.isForward = isForward;
     }
 
-    /** Moves on; false at the end, and from then on. */
+    /** Advances to the next entry. Returns false at the end of the range, and on every later call. */
     boolean next() {
         while (!isEnded && advance()) {
             final byte[] end = isForward ? to : from;
             if (end != null && compare(key, end) > 0) {
                 break;
             }
-            // A seek cannot land within a group.
+            // A seek lands at the edge of a group of long keys, so skip those that precede the start of the range.
             final byte[] begin = isForward ? from : to;
             if (group == null || begin == null || compare(key, begin) >= 0) {
                 return true;
@@ -54,7 +54,7 @@ final class TreeScan {
         return false;
     }
 
-    /** In the direction of the scan. */
+    /** Compares two keys in scan order, which is reversed for a backward scan. */
     private int compare(final byte[] first, final byte[] second) {
         return isForward ? Arrays.compareUnsigned(first, second) : Arrays.compareUnsigned(second, first);
     }

@@ -1,13 +1,11 @@
 package io.cairn.streams;
 
-/**
- * What precedes the application's bytes in a value. A store can be migrated to a later format of this list.
- */
+/** The prefix that precedes the application's bytes in a stored value. A store can be migrated only to a format that is declared later. */
 enum ValueFormat {
-    /** Nothing. */
+    /** The value has no prefix. */
     PLAIN,
-    /** The record's timestamp, eight bytes. */
+    /** The value starts with the record's eight-byte timestamp. */
     TIMESTAMPED,
-    /** The length of the headers as a varint, the headers and, except in session stores, the timestamp. */
+    /** The value starts with the length of the headers as a varint, the headers and, except in session stores, the timestamp. */
     HEADERS
 }
