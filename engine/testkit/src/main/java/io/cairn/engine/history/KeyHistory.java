@@ -8,27 +8,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The operations on one key as a search needs them: closed ones (answered) in the order of their answers, and open ones (never answered) in the order
- * of their calls; for every answer, which operations had begun and not been answered before it.
+ * The operations on one key, indexed for the linearizability search. Closed operations got a response and are sorted by response time. Open
+ * operations never got one and are sorted by invocation time. For each response, this class records which operations were in flight.
  *
- * <p>Closed operations that overlap have different slots; a slot is used again once its operation was answered, so that the bits of a configuration
- * are as many as operations were ever under way at one time. Where an answer and a call have the same time, the call counts as the earlier one.
+ * <p>Each closed operation has a slot, which is its bit in a search configuration. A slot is reused after the response, so a configuration needs only
+ * as many bits as there were concurrent operations. If a response and an invocation have the same time, the invocation counts as earlier.
  *
- * <p>Owner: one check; immutable once built.
+ * <p>Immutable, and used by a single check.
  */
 final class KeyHistory {
-    /** Closed operations first, in the order of their answers; then the open ones in the order of their calls. */
+    /** The closed (answered) operations by response time, followed by the open (unanswered) operations by invocation time. */
     final Operation[] operations;
     final RegisterModel model;
     final int closedCount;
     final int slotCount;
-    /** Slot of each closed operation. */
+    /** For each answered operation, the index of the bit that represents it in a search configuration. */
     final int[] slots;
-    /** For each answer, the closed operations that are under way, itself included, in the order of their answers. */
+    /** For each response, the answered operations in flight at that moment, including its own, sorted by response time. */
     final int[][] pending;
-    /** For each answer, how many open operations have begun. */
+    /** For each response, the number of unanswered operations that were invoked by then. */
     final int[] openBegun;
-    /** For each open operation, the one before it that is alike, or -1: that one is the first to be used. */
+    /** For each unanswered operation, the previous one with the same effect, or -1. The search applies such equivalent operations in order. */
     final int[] alike;
 
     private KeyHistory(final Operation[] operations, final int closedCount, final int[] slots, final int slotCount, final int[][] pending) {
@@ -43,16 +43,15 @@ final class KeyHistory {
     }
 
     /**
-     * Order what happened to one key.
+     * Builds the history of one key from its operations, given in any order.
      *
-     * @param all        operations on the key, in any order.
-     * @param pendingMax entries of {@link #pending} at most.
-     * @return the history, or null where so much overlaps that it would take more entries.
+     * @param pendingMax the limit on the total number of entries in {@link #pending}.
+     * @return the history, or null if so many operations overlap that the limit is exceeded.
      */
     static KeyHistory of(final List<Operation> all, final long pendingMax) {
         final Operation[] closed = all.stream().filter(one -> one.outcome() == Operation.Outcome.OK)
             .sorted(Comparator.comparingLong(Operation::end).thenComparingLong(Operation::start)).toArray(Operation[]::new);
-        // A read that nobody got an answer to says nothing.
+        // A read without a response constrains nothing, so it is left out.
         final Operation[] open = all.stream()
             .filter(one -> one.outcome() == Operation.Outcome.UNKNOWN && one.kind() != Operation.Kind.GET)
             .sorted(Comparator.comparingLong(Operation::start)).toArray(Operation[]::new);
@@ -105,11 +104,8 @@ final class KeyHistory {
     }
 
     /**
-     * What was known when an answer came: later answers are not, later calls did not happen.
-     *
-     * @param answer     the last one that is known.
-     * @param pendingMax as for {@link #of}.
-     * @return the prefix, or null.
+     * Returns the prefix of the history up to the given response. Later invocations are dropped, and operations still in flight become unanswered.
+     * Returns null if {@code pendingMax} is exceeded, as {@link #of} does.
      */
     KeyHistory until(final int answer, final long pendingMax) {
         final long end = operations[answer].end();
@@ -126,7 +122,7 @@ final class KeyHistory {
         return operations.length - closedCount;
     }
 
-    /** Hands out the lowest slot that is free. */
+    /** Assigns the lowest free slot (bit index) to each operation in flight. */
     private static final class SlotPool {
         private int[] holders = new int[16];
         private int size;

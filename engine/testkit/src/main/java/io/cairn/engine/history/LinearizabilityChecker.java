@@ -9,17 +9,17 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Judges whether a history of a key-value store is linearizable: whether every operation can be given one moment between its call and its answer such
- * that, taken in the order of these moments, a plain map would have given the same answers.
+ * Checks whether a history of key-value operations is linearizable. It is linearizable if each operation can be assigned an instant between its
+ * invocation and its response, such that a sequential map would return the same results in that order.
  *
- * <p>Keys are judged one by one, which suffices because linearizability is local (Herlihy and Wing, 1990). Operations of unknown outcome may take
- * effect once at any later time, or never. The work for each key has a budget of configurations, about 50 bytes each; where it does not suffice, the
- * answer is that nothing is known, never a guess.
+ * <p>Each key is checked separately, which suffices because linearizability is local (Herlihy and Wing, 1990). An operation with an unknown outcome
+ * may take effect once at any later time, or never. The search for each key has a budget of configurations (search states) of about 50 bytes each. If
+ * the budget runs out, the key is reported as undecided.
  *
- * <p>Any thread; nothing is kept between calls.
+ * <p>Thread-safe; no state is kept between calls.
  */
 public final class LinearizabilityChecker {
-    /** Configurations for each key by default. */
+    /** The default number of configurations (search states) to explore for each key. */
     public static final long BUDGET_DEFAULT = 4_000_000;
 
     private static final long PENDING_MAX = 1L << 25;
@@ -28,9 +28,9 @@ public final class LinearizabilityChecker {
     private final long budget;
 
     /**
-     * A checker.
+     * Creates a checker with a search budget.
      *
-     * @param budget configurations to look at for each key before giving up, at least 1.
+     * @param budget how many configurations (search states) to explore for each key before giving up; at least 1.
      */
     public LinearizabilityChecker(final long budget) {
         if (budget < 1) {
@@ -39,12 +39,7 @@ public final class LinearizabilityChecker {
         this.budget = budget;
     }
 
-    /**
-     * Judge a history.
-     *
-     * @param history all operations, in any order.
-     * @return the verdict.
-     */
+    /** Checks whether a history is linearizable. The operations may be listed in any order. */
     public Verdict check(final List<Operation> history) {
         final Map<String, List<Operation>> byKey = new TreeMap<>();
         long operations = 0;
@@ -81,8 +76,8 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Find the smallest prefix that fails: what can be explained has no prefix that cannot, so halving finds it. The first guess, the furthest answer
-     * that the search reached, is nearly always right.
+     * Finds the shortest prefix that is not linearizable. Binary search works because every prefix of a linearizable history is linearizable. The
+     * first guess is the furthest response that the search reached, which is nearly always right.
      */
     private Verdict.Violation violation(final String name, final KeyHistory key, final int furthest) {
         int failing = key.closedCount - 1;

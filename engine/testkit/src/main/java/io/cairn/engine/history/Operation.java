@@ -3,19 +3,19 @@ package io.cairn.engine.history;
 import java.util.Locale;
 
 /**
- * One operation of one client on one key, from the call to the answer. Times are of one monotonic clock that all clients share, in any unit.
+ * One client operation on one key, from invocation to response. All clients take their times from one monotonic clock, in any unit.
  *
- * @param process  who called; only shown to people.
- * @param kind     what was asked for.
- * @param key      of one register; keys are judged independently of each other.
- * @param expected what a compare-and-set expects; null for an absent key.
- * @param value    what a put or a compare-and-set stores; null otherwise.
- * @param delta    what an increment adds.
- * @param start    no later than the moment at which the request left.
- * @param end      no earlier than the moment at which the answer came; meaningless where the outcome is unknown.
- * @param outcome  what the client was told.
- * @param result   what a get read (null: absent), or what an increment yielded, in decimal.
- * @param success  whether a compare-and-set matched, or a delete found its key; null where that was not said.
+ * @param process the id of the calling client; used only in reports.
+ * @param kind the type of operation.
+ * @param key the key that the operation accesses. Each key is checked independently.
+ * @param expected the value that a compare-and-set expects; null if it expects the key to be absent.
+ * @param value the value that a put or compare-and-set stores; otherwise null.
+ * @param delta the amount that an increment adds.
+ * @param start a time no later than when the request was sent.
+ * @param end a time no earlier than when the response arrived; ignored if the outcome is unknown.
+ * @param outcome whether the operation completed, was refused, or has an unknown outcome.
+ * @param result the value that a get read (null if absent), or the decimal result of an increment.
+ * @param success whether a compare-and-set matched or a delete found its key; null if the response does not report this.
  */
 public record Operation(
     long process,
@@ -30,32 +30,34 @@ public record Operation(
     String result,
     Boolean success) {
 
-    /** What can be asked for. */
+    /** The operations that a client can invoke on a key. */
     public enum Kind {
-        /** Reads the value. */
+        /** Reads the key's value. */
         GET,
-        /** Stores a value. */
+        /** Stores a value unconditionally. */
         PUT,
-        /** Stores a value where the present one is as expected. */
+        /** Compare-and-set: stores a value if the current value equals the expected one. */
         CAS,
-        /** Removes the value. */
+        /** Removes the key. */
         DELETE,
-        /** Adds to the decimal number that is the value; an absent one counts as 0. */
+        /** Adds to the value, which is a decimal number. An absent key counts as 0. */
         INCR
     }
 
-    /** What a client may be told. */
+    /** What the client knows about the effect of its operation. */
     public enum Outcome {
-        /** It took effect between start and end, and this is the answer. */
+        /** The operation took effect between its start and end times, and its result is recorded. */
         OK,
-        /** It may take effect at any time after the start, once, or never. */
+        /** The operation may take effect once at any time after its start, or never. */
         UNKNOWN,
-        /** It has no effect and never will. */
+        /** The operation was rejected and will never take effect. */
         REFUSED
     }
 
     /**
-     * Refuses an operation that says too little or contradicts itself.
+     * Validates the operation.
+     *
+     * @throws IllegalArgumentException if a required field is missing or the fields contradict each other.
      */
     public Operation {
         require(kind != null && key != null && outcome != null, "kind, key and outcome must be there");
@@ -67,7 +69,7 @@ public record Operation(
         }
     }
 
-    /** @return the same operation before its answer came. */
+    /** Returns a copy of this operation with an unknown outcome, as it looked before its response arrived. */
     Operation unanswered() {
         return new Operation(process, kind, key, expected, value, delta, start, start, Outcome.UNKNOWN, null, null);
     }
@@ -90,11 +92,7 @@ public record Operation(
         return kind.name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * The operation for people.
-     *
-     * @return on one line, such as {@code process 3: put k = v7, answered, 120 to 180}.
-     */
+    /** Returns a one-line, human-readable description, such as {@code process 3: put k = v7, from 120 to 180}. */
     public String describe() {
         final StringBuilder text = new StringBuilder(96).append("process ").append(process).append(": ").append(name(kind)).append(' ').append(key);
         switch (kind) {

@@ -6,17 +6,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one key does, said sequentially: from a value and an operation to the next value, or that the answer given is impossible. Values are numbered,
- * so that a configuration is a few words long.
+ * The sequential specification of one key. It maps a state and an operation to the next state, or reports that the recorded response is impossible.
+ * Values are interned as integers, so that a search configuration takes only a few words.
  *
- * <p>Owner: one check.
+ * <p>Used by a single check.
  */
 final class RegisterModel {
-    /** The key is absent. */
+    /** The state in which the key does not exist. */
     static final int ABSENT = 0;
-    /** A value that some write of unknown outcome stores and that no answer and no condition speaks of: one is as good as another. */
+    /**
+     * One shared state for all values that only unanswered writes store and that no response or condition mentions. Such values are interchangeable.
+     */
     static final int UNSPOKEN = 1;
-    /** The operation cannot have been answered like this in that state. */
+    /** Returned by {@link #step} if the operation's recorded response is impossible in the given state. */
     static final int IMPOSSIBLE = -1;
 
     private final Map<String, Integer> numbers = new HashMap<>();
@@ -61,12 +63,7 @@ final class RegisterModel {
         }
     }
 
-    /**
-     * Operations of unknown outcome that are alike have the same effect in every state.
-     *
-     * @param operation by its number.
-     * @return equal for those that are alike.
-     */
+    /** Returns a key that is equal for unanswered operations that have the same effect in every state. */
     Object likeness(final int operation) {
         return List.of(operations[operation].kind(), value[operation], other[operation], operations[operation].delta());
     }
@@ -84,13 +81,7 @@ final class RegisterModel {
         return values.size() - 1;
     }
 
-    /**
-     * Let an operation take effect.
-     *
-     * @param state     before it.
-     * @param operation by its number.
-     * @return the state behind it, or {@link #IMPOSSIBLE}.
-     */
+    /** Applies the operation with the given index to a state. Returns the next state, or {@link #IMPOSSIBLE}. */
     int step(final int state, final int operation) {
         final Operation it = operations[operation];
         final boolean isAnswered = it.outcome() == Operation.Outcome.OK;
@@ -113,7 +104,7 @@ final class RegisterModel {
         try {
             sum = Math.addExact(before == null ? 0 : Long.parseLong(before), operations[operation].delta());
         } catch (final NumberFormatException | ArithmeticException ex) {
-            // Refused where it is applied: a client that was never answered cannot know.
+            // The store rejects this increment and keeps the value. That is consistent only if the client got no response.
             return isAnswered ? IMPOSSIBLE : state;
         }
         if (isAnswered) {
@@ -122,13 +113,7 @@ final class RegisterModel {
         return number(Long.toString(sum));
     }
 
-    /**
-     * Whether an operation may leave the register in a state, as far as one can tell without the state before.
-     *
-     * @param operation by its number.
-     * @param state     behind it.
-     * @return true where it writes this value.
-     */
+    /** Returns true if the operation with the given index could have written this state, regardless of the state before it. */
     boolean writes(final int operation, final int state) {
         final Operation it = operations[operation];
         return switch (it.kind()) {
@@ -140,12 +125,7 @@ final class RegisterModel {
         };
     }
 
-    /**
-     * A value by its number.
-     *
-     * @param state its number.
-     * @return the value; null for an absent key.
-     */
+    /** Returns the value that a state number stands for, or null if the key is absent. */
     String text(final int state) {
         return values.get(state);
     }

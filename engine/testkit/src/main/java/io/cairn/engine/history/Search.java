@@ -5,27 +5,26 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Looks for one order of the operations on a key that explains every answer: the search of Wing and Gong (1993), just in time and memoised as Lowe
- * proposes (<i>Testing for linearizability</i>, 2017).
+ * Searches for a linearization of the operations on one key. This is the algorithm of Wing and Gong (1993), with the just-in-time linearization and
+ * memoization of Lowe (<i>Testing for linearizability</i>, 2017).
  *
- * <p>Answers are explained in the order in which they came. Where the operation of the next answer has not taken effect yet, operations that are
- * under way take effect, one after the other, until it has; those that are not needed are left for later. Whatever order explains a history, there is
- * one of this form: an operation can be moved back to just before the next answer that needs it. An operation that fits the state and leaves it as it
- * is takes effect at once, which never costs anything.
+ * <p>Responses are processed in time order. If the operation of the next response is not linearized yet, in-flight operations are linearized one at a
+ * time until it is; the others are deferred. This misses no solution, because an operation can always be delayed until just before the first response
+ * that depends on it. An operation that is valid in the current state and does not change it is linearized immediately, which is always safe.
  *
- * <p>Where the search fails, the smallest prefix that fails does not end before the furthest answer that was reached. It may end later: the search
- * knows the answers of all operations that are under way, and one who sees only the prefix does not.
+ * <p>If the search fails, the shortest failing prefix ends at or after the furthest response reached. It may end later, because the search uses the
+ * results of in-flight operations, which are unknown within the prefix.
  *
- * <p>Owner: one check.
+ * <p>Used by a single check.
  */
 final class Search {
-    /** How a search may end. */
+    /** The result of a search for a linearization. */
     enum End {
-        /** An order was found. */
+        /** A linearization exists. */
         FOUND,
-        /** There is none. */
+        /** No linearization exists. */
         IMPOSSIBLE,
-        /** More configurations than allowed. */
+        /** The search gave up because it exceeded its budget of configurations. */
         OVER_BUDGET
     }
 
@@ -53,7 +52,6 @@ final class Search {
         bits = new long[64 * words];
     }
 
-    /** @return how it ended. */
     End run() {
         depth = 0;
         answers[0] = 0;
@@ -78,17 +76,16 @@ final class Search {
         return End.IMPOSSIBLE;
     }
 
-    /** @return the furthest answer that was to be explained and was not. */
+    /** Returns the index of the furthest response that the search reached but could not linearize. */
     int furthest() {
         return furthest;
     }
 
-    /** @return configurations looked at. */
     long configurationCount() {
         return configurations.count();
     }
 
-    /** @return every state in which an answer was to be explained, each once. */
+    /** Returns the distinct register states in which the search reached the given response. */
     int[] states(final int answer) {
         final Set<Integer> found = new TreeSet<>();
         configurations.states(answer, found::add);
@@ -96,9 +93,9 @@ final class Search {
     }
 
     /**
-     * Explain all answers that need nothing more; then remember where that leads.
+     * Advances past all responses whose operations are already linearized. Then records the configuration, and backtracks if it was visited before.
      *
-     * @return true when every answer is explained.
+     * @return true if all responses are linearized.
      */
     private boolean settle() {
         final int base = depth * words;
@@ -134,7 +131,7 @@ final class Search {
         }
     }
 
-    /** @return the next operation that may take effect here, or -1. Closed ones first, and of these the one that is answered first. */
+    /** Returns the next operation to try linearizing, or -1 if none is left. Answered operations come first, in response order. */
     private int nextCandidate() {
         final int answer = answers[depth];
         final int base = depth * words;

@@ -3,39 +3,39 @@ package io.cairn.engine.history;
 import java.util.List;
 
 /**
- * What a history is.
+ * The result of a linearizability check.
  *
- * @param answer         the verdict on all keys together.
- * @param operations     operations judged, refused ones not counted.
- * @param keys           keys they are on.
- * @param configurations configurations the searches looked at.
- * @param violation      of the smallest prefix that cannot be explained; null unless the answer says so.
- * @param undecided      keys whose budget did not suffice, in their order; empty where all are decided.
+ * @param answer the overall result for all keys.
+ * @param operations the number of operations checked, excluding refused ones.
+ * @param keys the number of distinct keys checked.
+ * @param configurations the number of configurations (search states) explored.
+ * @param violation the earliest violation; null unless the answer is {@link Answer#NOT_LINEARIZABLE}.
+ * @param undecided the keys whose search exceeded its budget, in sorted order.
  */
 public record Verdict(Answer answer, long operations, int keys, long configurations, Violation violation, List<String> undecided) {
 
-    /** The three answers. */
+    /** Whether the history is linearizable. */
     public enum Answer {
-        /** One order of all operations, each between its call and its answer, explains every answer. */
+        /** Some sequential order of the operations, each between its invocation and its response, produces all recorded results. */
         LINEARIZABLE,
-        /** There is no such order. */
+        /** No valid sequential order of the operations produces the recorded results. */
         NOT_LINEARIZABLE,
-        /** No key failed, but for some the budget did not suffice. */
+        /** No violation was found, but the search exceeded its budget for at least one key. */
         UNDECIDED
     }
 
     /**
-     * Why a history is not linearizable.
+     * Describes the shortest prefix of a key's history that is not linearizable.
      *
-     * @param isSmallest       false where the budget did not suffice to show that no smaller prefix fails.
-     * @param key              the key whose operations cannot be explained.
-     * @param prefixOperations operations on it that had begun by the time of the answer that cannot be explained: the smallest prefix that fails.
-     * @param keyOperations    all operations on it.
-     * @param operation        the one whose answer ends the prefix.
-     * @param possible         the values the key can have had when that answer was due, whichever order explains all answers before; null for absent;
-     *                         empty where the contradiction shows earlier.
-     * @param writers          operations that may have written one of these values.
-     * @param concurrent       operations under way when the answer came.
+     * @param isSmallest false if the budget ran out before all shorter prefixes were shown to be linearizable.
+     * @param key the key whose history is not linearizable.
+     * @param prefixOperations the number of operations on the key that were invoked by the time of the impossible response.
+     * @param keyOperations the total number of operations on the key.
+     * @param operation the operation whose impossible response ends the prefix.
+     * @param possible the values that the key could have had at that response, over all linearizations of the earlier responses. A null element means
+     *     absent. The list is empty if the contradiction arises earlier.
+     * @param writers the operations that may have written one of the possible values.
+     * @param concurrent the operations that were in flight when the response arrived.
      */
     public record Violation(
         boolean isSmallest,

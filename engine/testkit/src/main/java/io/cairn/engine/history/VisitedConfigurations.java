@@ -4,13 +4,14 @@ import java.util.Arrays;
 import java.util.function.IntConsumer;
 
 /**
- * Where the search has been: Lowe's memoisation. A configuration is the next answer to be explained, the state, and which of the operations that had
- * begun by then have already taken effect: closed ones (answered later) and open ones (never answered), each as bits.
+ * The set of configurations that the search has visited (Lowe's memoization). A configuration consists of the next response to linearize, the
+ * register's state, and two bit sets of in-flight operations that are already linearized: closed ones (answered later) and open ones (never
+ * answered).
  *
- * <p>Of two configurations that differ in open operations only, the one that has used fewer can do whatever the other can, since nothing ever forces
- * an open operation to take effect: the other need not be searched. That keeps unknown outcomes cheap.
+ * <p>An open operation never has to take effect. So if two configurations differ only in that one has used a subset of the other's open operations,
+ * the other need not be searched. This keeps unknown outcomes cheap.
  *
- * <p>Owner: one check.
+ * <p>Used by a single check.
  */
 final class VisitedConfigurations {
     private static final int NONE = -1;
@@ -37,19 +38,16 @@ final class VisitedConfigurations {
         Arrays.fill(table, NONE);
     }
 
-    /** @return configurations kept. */
     int count() {
         return count;
     }
 
     /**
-     * Remember a configuration.
+     * Adds a configuration to the visited set.
      *
-     * @param answer the next answer to be explained.
-     * @param state  of the register.
-     * @param bits   words of the closed and then of the open operations.
-     * @param at     the first of them.
-     * @return false when this one, or one that can do all that it can, was here before.
+     * @param answer the index of the next response to linearize.
+     * @param bits holds the bit set of closed operations followed by that of open operations, starting at index {@code at}.
+     * @return false if this configuration, or one that subsumes it, was visited before.
      */
     boolean add(final int answer, final int state, final long[] bits, final int at) {
         final long place = (long)answer << 32 | state;
@@ -82,12 +80,7 @@ final class VisitedConfigurations {
         return true;
     }
 
-    /**
-     * Every state in which an answer was to be explained.
-     *
-     * @param answer by its number.
-     * @param states gets each, once for each configuration.
-     */
+    /** Passes the consumer the register state of every visited configuration at the given response. States may repeat. */
     void states(final int answer, final IntConsumer states) {
         for (int entry = 0; entry < count; entry++) {
             final long place = entries[entry * stride];
@@ -113,7 +106,7 @@ final class VisitedConfigurations {
         return entries[base] == place && Arrays.equals(entries, base + 1, base + 1 + closedWords, bits, at, at + closedWords);
     }
 
-    /** Whether the entry has used no open operation that the bits have not. */
+    /** Returns true if the unanswered operations that the entry has used are a subset of those in {@code bits}. */
     private boolean isWithin(final int entry, final long[] bits, final int at) {
         final int base = entry * stride + 1 + closedWords;
         for (int word = 0; word < openWords; word++) {
