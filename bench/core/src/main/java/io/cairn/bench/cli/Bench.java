@@ -35,9 +35,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/**
- * What the commands that drive an engine have in common: a client, the load of the keys, and the document at the end. One thread.
- */
+/** Shared code of the commands that benchmark an embedded engine: creates the client, loads the keys and builds the report. Not thread-safe. */
 final class Bench implements AutoCloseable {
     private static final int LOAD_WINDOW = 4_096;
     private static final int LOAD_STEP = 100_000;
@@ -57,10 +55,10 @@ final class Bench implements AutoCloseable {
         this.data = data;
         this.progress = progress;
         target = engine.newTarget(data.bytes(), (int) data.keys, batchSize);
-        // Where the generator's thread does the engine's work too, what keeps it is no jitter.
+        // Jitter cannot be measured if the generator thread also runs the engine, because the engine's work would count as jitter.
         final boolean isAtWork = engine.threading() == ThreadingMode.INVOKER || engine.threading() == ThreadingMode.CALLERS;
         jitter = isAtWork ? null : new JitterMeter(SystemNanoClock.INSTANCE);
-        // On a single core the engine can only answer while this thread lets it.
+        // On a single core the generator must yield, or the engine's threads cannot run.
         final boolean isAlone = Runtime.getRuntime().availableProcessors() == 1;
         session = new LoadSession(
             target, engine.inFlightMax(), jitter, isAlone ? YieldingIdleStrategy.INSTANCE : BusySpinIdleStrategy.INSTANCE);
@@ -70,7 +68,7 @@ final class Bench implements AutoCloseable {
         return session;
     }
 
-    /** Everything is warm: what the machine does from now on counts. */
+    /** Discards the jitter recorded during the warm-up. */
     void begin() {
         if (jitter != null) {
             jitter.reset();
@@ -78,7 +76,7 @@ final class Bench implements AutoCloseable {
         }
     }
 
-    /** What the machine did to this thread since the last call, or since {@link #begin}; null where that cannot be told. */
+    /** Returns the jitter that the generator thread saw since the last call or {@link #begin}, or null if that thread also runs the engine. */
     Histogram takeJitter() {
         if (jitter == null) {
             return null;
@@ -90,7 +88,7 @@ final class Bench implements AutoCloseable {
         return since;
     }
 
-    /** Whether a put is answered only after an fsync. */
+    /** Returns true if a put is acknowledged only after an fsync. */
     boolean isSynced() {
         return engine.durability() == Durability.GROUP;
     }
@@ -99,7 +97,7 @@ final class Bench implements AutoCloseable {
         return target;
     }
 
-    /** Refuses a window that the engine would not take. */
+    /** Throws if {@code --in-flight} exceeds the engine's {@code client.inflight.max}. */
     static void checkWindow(final EmbeddedEngine engine, final long window) {
         if (window > engine.inFlightMax()) {
             throw new BenchException("--in-flight " + window + " is more than client.inflight.max " + engine.inFlightMax()
@@ -107,7 +105,7 @@ final class Bench implements AutoCloseable {
         }
     }
 
-    /** Puts every key once, in random order of the key space; gives puts per second. */
+    /** Puts every key once and returns the rate in puts per second. */
     double load() {
         final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, (int) data.keys, data.seed);
         final long startNs = System.nanoTime();
@@ -128,12 +126,12 @@ final class Bench implements AutoCloseable {
         }
     }
 
-    /** Takes the rate over from a client that loaded before this one. */
+    /** Sets the load rate to report, which may have been measured by another client. */
     void loadRate(final double putsPerSecond) {
         loadRate = putsPerSecond;
     }
 
-    /** Length of the log record of one put, padding included. */
+    /** Returns the length of one put's log record, including padding. */
     int recordBytes() {
         return recordBytes(data.bytes());
     }
@@ -178,7 +176,7 @@ final class Bench implements AutoCloseable {
         return histograms;
     }
 
-    /** 0, or an exception whose line says what failed. */
+    /** Returns exit code 0 if every operation succeeded, and otherwise throws a {@link BenchException} that describes the failure. */
     static int exitCode(final List<Series> series, final EmbeddedTarget target) {
         for (final Series one : series) {
             if (one.failure() != null) {

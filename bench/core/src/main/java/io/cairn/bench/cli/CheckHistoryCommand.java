@@ -22,9 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/**
- * {@code cairn-bench check-history}: whether a recorded history of any key-value store is linearizable.
- */
+/** {@code cairn-bench check-history}: checks whether a recorded history of any key-value store is linearizable. */
 @Command(
     name = "check-history",
     description = {
@@ -54,7 +52,7 @@ final class CheckHistoryCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (file == null && json != null && !STANDARD_OUTPUT.equals(json)) {
-            // "--json FILE" with one name: that is the history.
+            // In "check-history --json FILE" the parser assigns the only file name to --json, but the user means the history file.
             file = Path.of(json);
             json = STANDARD_OUTPUT;
         }
@@ -102,7 +100,7 @@ final class CheckHistoryCommand implements Callable<Integer> {
         }
     }
 
-    /** What a person reads; also of histories that were recorded in this process. */
+    /** Prints the verdict in human-readable form. The {@code torture} command uses this too. */
     static void explain(final PrintWriter out, final Verdict verdict) {
         out.println(verdict.answer().name().toLowerCase(Locale.ROOT).replace('_', ' ') + ": " + Figures.count(verdict.operations())
             + " operations on " + Figures.count(verdict.keys()) + " keys, " + Figures.count(verdict.configurations()) + " configurations");

@@ -36,9 +36,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench cluster}: put and get through a client of a replicated cluster, beside the raw Aeron round trip.
- */
+/** {@code cairn-bench cluster}: measures puts and gets on a replicated cluster, with a raw Aeron round trip as the baseline. */
 @Command(
     name = "cluster",
     description = {
@@ -99,13 +97,13 @@ final class ClusterCommand implements Callable<Integer> {
 
     private final Progress progress = new Progress();
 
-    /** A kind of load. */
+    /** The load pattern of a benchmark phase. */
     enum Phase {
-        /** Closed loop, one in flight. */
+        /** Closed loop with one command in flight. */
         ONE,
-        /** Open loop. */
+        /** Open loop at {@code --rate}. */
         OPEN,
-        /** Closed loop, many in flight. */
+        /** Closed loop with {@code --in-flight} commands in flight. */
         MANY
     }
 
@@ -130,7 +128,7 @@ final class ClusterCommand implements Callable<Integer> {
         }
     }
 
-    /** The machine itself is measured while no member runs: before, and again afterwards. */
+    /** Runs the {@code --join} and {@code --away} benchmarks. Baselines are measured before the members start and after they stop. */
     private Integer join(final DataDirectory directory) {
         final JoinMeasurement measurement;
         final List<Floor> floors;
@@ -238,7 +236,7 @@ final class ClusterCommand implements Callable<Integer> {
         return operations.stream().distinct().map(name -> "put".equals(name) ? LoadOperation.PUT : LoadOperation.GET).toList();
     }
 
-    /** In the order in which they are run, whatever the order in which they were named. */
+    /** Returns the selected phases in execution order, regardless of their order on the command line. */
     private Set<Phase> phases() {
         return EnumSet.copyOf(phases);
     }

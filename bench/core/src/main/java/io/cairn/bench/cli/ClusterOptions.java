@@ -28,20 +28,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/**
- * Which cluster is measured, and with what.
- */
+/** Command-line options that define the cluster under test and its data set. */
 final class ClusterOptions {
     private static final int MEMBERS_MAX = 7;
     private static final int KEYS_MAX = 100_000_000;
     private static final int IN_FLIGHT_MAX = 1 << 13;
     private static final int SECRET_BYTES = 32;
 
-    /** What carries messages. */
+    /** The transport between the members, and between members and client. */
     enum Transport {
         /** Aeron over shared memory. */
         IPC,
-        /** Aeron over the loopback. */
+        /** Aeron over UDP on the loopback interface. */
         UDP
     }
 
@@ -76,7 +74,7 @@ final class ClusterOptions {
         description = "Use a cluster secret: members and clients authenticate, or only clients with --set cluster.members.proof=off.")
     boolean hasSecret;
 
-    /** One certificate serves members and client: it needs OU=member, OU=admin and the address 127.0.0.1. */
+    /** Members and client share one certificate, which needs OU=member, OU=admin and the address 127.0.0.1. */
     @Mixin
     TlsOptions tls = new TlsOptions();
 
@@ -124,7 +122,7 @@ final class ClusterOptions {
             "--in-flight " + inFlight + " is more than client.inflight.max " + inFlightMax() + " of this configuration");
     }
 
-    /** Launches members, and a client. */
+    /** Starts the members and a client. */
     ClusterRig launch(final Path directory) {
         final EngineSettings settings = new EngineSettings(profile, durability, null, overrides);
         final Path secretFile = hasSecret ? newSecret(directory) : null;
@@ -157,7 +155,10 @@ final class ClusterOptions {
         return (int) Math.min(IN_FLIGHT_MAX, configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX));
     }
 
-    /** @return the findings, after a warning if threads spin on every core. Each member fits its profile to the cores as if it were alone. */
+    /**
+     * Returns the findings, preceded by a warning if the members' spinning threads occupy every core. That can happen because each member chooses its
+     * threading as if it had the machine to itself.
+     */
     List<String> withSpinningWarning(final List<String> findings) {
         final List<String> all = new ArrayList<>(findings);
         final ThreadChoice choice = ThreadChoice.of(configuration, true, true);

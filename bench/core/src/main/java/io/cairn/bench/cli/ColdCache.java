@@ -7,27 +7,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Empties the page cache before something is read "cold", and reads files the plain way for comparison.
- */
+/** Evicts files from the OS page cache before a cold-start measurement, and times {@code cat} on them as a baseline. */
 final class ColdCache {
     private static final Path DROP = Path.of("/proc/sys/vm/drop_caches");
     private static final int FILES_PER_PROCESS = 64;
 
-    /** What could be done about the cache. */
+    /** The outcome of an attempt to evict files from the page cache. */
     enum State {
-        /** The whole page cache was dropped. */
+        /** The entire page cache was dropped through {@code drop_caches}. */
         DROPPED,
-        /** The files were advised out of the cache one by one. */
+        /** Each file was evicted with {@code POSIX_FADV_DONTNEED}. */
         ADVISED,
-        /** Nothing could be done: figures are warm. */
+        /** Eviction failed, so the measurement runs with a warm cache. */
         WARM
     }
 
     private ColdCache() {
     }
 
-    /** Writes back what is dirty and drops the cache of these files, by the strongest means this process has. */
+    /** Writes back dirty pages, then drops the entire page cache if permitted, and otherwise evicts only the given files. */
     static State drop(final List<Path> files) {
         if (run(List.of("sync")) == 0 && Files.isWritable(DROP)) {
             try {
@@ -48,7 +46,7 @@ final class ColdCache {
         return isAdvised ? State.ADVISED : State.WARM;
     }
 
-    /** Nanoseconds that {@code cat} needs to read the files. */
+    /** Returns the time that {@code cat} takes to read the files, in nanoseconds. */
     static long catNs(final List<Path> files) {
         final long startNs = System.nanoTime();
         for (int from = 0; from < files.size(); from += FILES_PER_PROCESS) {

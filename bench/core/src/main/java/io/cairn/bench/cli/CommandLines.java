@@ -9,9 +9,7 @@ import picocli.CommandLine.IParameterExceptionHandler;
 
 import java.util.List;
 
-/**
- * Builds the command line and its manners: every failure is one line on standard error, without a stack trace.
- */
+/** Builds the {@code cairn-bench} command line. Every failure is reported as one line on standard error, without a stack trace. */
 public final class CommandLines {
     private static final int EXIT_FAILURE = 1;
     private static final int EXIT_USAGE = 2;
@@ -20,7 +18,7 @@ public final class CommandLines {
     private CommandLines() {
     }
 
-    /** The group itself; without a subcommand it prints its help. */
+    /** The top-level command. Running it without a subcommand is a usage error. */
     @Command(
         name = "cairn-bench",
         mixinStandardHelpOptions = true,
@@ -60,7 +58,7 @@ public final class CommandLines {
         }
     }
 
-    /** Stands in for {@code peers} where its module is not on the class path, so that the help lists it. */
+    /** Placeholder that keeps {@code peers} in the help if the peers module is not on the class path. */
     @Command(name = "peers", aliases = "streams", description = "Measures other stores, logs and clusters beside Cairn, in turns, in one run.")
     static class MissingPeers implements Runnable {
         @CommandLine.Unmatched
@@ -72,17 +70,17 @@ public final class CommandLines {
         }
     }
 
-    /** The same for {@code capacity}. */
+    /** Placeholder for {@code capacity} if the peers module is not on the class path. */
     @Command(name = "capacity", description = "Measures restart time, disk and memory use, and data larger than memory, beside RocksDB and LMDB.")
     static final class MissingCapacity extends MissingPeers {
     }
 
-    /** The same for {@code run}. */
+    /** Placeholder for {@code run} if the peers module is not on the class path. */
     @Command(name = "run", description = "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.")
     static final class MissingRun extends MissingPeers {
     }
 
-    /** Version from the jar's manifest. */
+    /** Reads the version from the jar's manifest. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {
@@ -99,7 +97,7 @@ public final class CommandLines {
         }
     }
 
-    /** A fresh command line. */
+    /** Creates a command line with all subcommands and error handlers installed. */
     public static CommandLine create() {
         final IParameterExceptionHandler onUsage = (ex, args) -> {
             final CommandLine command = ex.getCommandLine();

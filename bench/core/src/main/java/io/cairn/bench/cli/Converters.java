@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Values of the command line in the notation of the profiles: sizes such as {@code 64m}, durations such as {@code 10s}, counts such as {@code 1m} or
- * {@code 1000000}. What does not make sense does not parse.
+ * Parses and validates option values in the notation of configuration profiles: sizes such as {@code 64m}, durations such as {@code 10s}, and counts
+ * such as {@code 1m} or {@code 1000000}.
  */
 public final class Converters {
     private static final long MINUTES_MAX = 24 * 60;
@@ -17,7 +17,7 @@ public final class Converters {
     private Converters() {
     }
 
-    /** A duration above zero, in nanoseconds. */
+    /** Parses a positive duration of at most 24 hours into nanoseconds. */
     public static final class DurationNs implements ITypeConverter<Long> {
         @Override
         public Long convert(final String text) {
@@ -36,7 +36,7 @@ public final class Converters {
         }
     }
 
-    /** A size above zero, in bytes. */
+    /** Parses a positive size into bytes. */
     public static final class SizeBytes implements ITypeConverter<Long> {
         @Override
         public Long convert(final String text) {
@@ -52,7 +52,7 @@ public final class Converters {
         }
     }
 
-    /** A count above zero; k and m stand for thousand and million. */
+    /** Parses a positive count. The suffixes k and m mean thousand and million. */
     public static final class Count implements ITypeConverter<Long> {
         @Override
         public Long convert(final String text) {

@@ -14,13 +14,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Where a benchmark keeps its data: a directory that was given, which is left in place, or a temporary one on a real disk, which is deleted. A given
- * one must be empty, or hold a store that an earlier benchmark left there.
+ * The data directory of a benchmark. A directory given by the user is kept, and must be empty or hold the store of an earlier benchmark. Otherwise a
+ * temporary directory is created, preferably on a real disk, and deleted on close.
  */
 public final class DataDirectory implements AutoCloseable {
     private static final List<String> MEMORY_FILE_SYSTEMS = List.of("tmpfs", "ramfs", "devtmpfs");
     private static final String LOG_DIRECTORY = "wal";
-    /** An empty file that tells a benchmark's store from a real one. */
+    /** Name of the empty file that marks a store as a benchmark's, so that a production store is never overwritten. */
     private static final String MARKER = ".cairn-bench";
     private static final int END_S = 5;
 
@@ -41,11 +41,10 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Finds or makes the directory.
+     * Opens the data directory, creating it if necessary.
      *
-     * @param given by the person, or null.
-     * @return the directory, which exists.
-     * @throws BenchException if the given one holds something else, or cannot be written.
+     * @param given the value of {@code --data-dir}, or null for a temporary directory.
+     * @throws BenchException if the given directory holds other data or is not writable.
      */
     public static DataDirectory open(final Path given) {
         try {
@@ -97,24 +96,24 @@ public final class DataDirectory implements AutoCloseable {
         return path;
     }
 
-    /** @return a new, empty directory inside this one, which {@link #close} deletes even if this one is kept. */
+    /** Creates an empty subdirectory, which {@link #close} deletes even if the data directory is kept. */
     public Path scratch(final String name) throws IOException {
         scratch = path.resolve(name);
         FileTrees.delete(scratch);
         return Files.createDirectories(scratch);
     }
 
-    /** Keeps a temporary directory: something in it is to be looked at. */
+    /** Prevents the deletion of a temporary directory, so that the user can inspect it. */
     void keep() {
         isTemporary = false;
     }
 
-    /** Whether an fsync here never reaches a disk. */
+    /** Returns true if the directory is on an in-memory file system, where fsync never reaches a disk. */
     public boolean isInMemory() {
         return MEMORY_FILE_SYSTEMS.contains(MachineFacts.fileSystem(path));
     }
 
-    /** Length of all files below. */
+    /** Returns the total length of all files under the directory. */
     public static long sizeBytes(final Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
@@ -123,7 +122,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Deletes a temporary directory; leaves a given one. */
+    /** Deletes a temporary directory. A directory given by the user is kept, except for its scratch subdirectory. */
     @Override
     public void close() {
         try {
@@ -137,12 +136,12 @@ public final class DataDirectory implements AutoCloseable {
         } catch (final IOException ex) {
             throw new BenchException("the temporary directory " + path + " could not be deleted: " + Failures.reason(ex), ex);
         } catch (final IllegalStateException ex) {
-            // The JVM is going down already; the hook deletes what is left.
+            // The JVM is already shutting down. The shutdown hook deletes any files that remain.
             deleteQuietly();
         }
     }
 
-    /** When the JVM goes down before the benchmark has ended: members in processes of their own go with it. */
+    /** Shutdown hook for an interrupted benchmark: kills all child processes and deletes a temporary directory. */
     private void clearUp() {
         final List<ProcessHandle> members = ProcessHandle.current().descendants().toList();
         members.forEach(ProcessHandle::destroyForcibly);
@@ -150,13 +149,13 @@ public final class DataDirectory implements AutoCloseable {
             try {
                 member.onExit().get(END_S, TimeUnit.SECONDS);
             } catch (final InterruptedException | ExecutionException | TimeoutException ex) {
-                // It holds some files longer: they stay.
+                // The process may still be running, so some of its files may be left over.
             }
         }
         deleteQuietly();
     }
 
-    /** The engine may still write, so try a few times, and leave what is left. */
+    /** Deletes a temporary directory on a best-effort basis. Retries because the engine may still be creating files. */
     private void deleteQuietly() {
         for (int attempt = 0; attempt < 3 && isTemporary && Files.exists(path); attempt++) {
             try {

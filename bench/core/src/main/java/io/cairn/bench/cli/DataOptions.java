@@ -7,9 +7,7 @@ import picocli.CommandLine.Option;
 
 import java.util.Map;
 
-/**
- * What the state consists of: how many keys, how long keys and values are, and how keys are drawn.
- */
+/** Command-line options that define the data set: the number of keys, key and value sizes, and the key distribution. */
 public final class DataOptions {
     private static final int KEY_BYTES_MAX = 1024;
     private static final int VALUE_BYTES_MAX = 1 << 20;

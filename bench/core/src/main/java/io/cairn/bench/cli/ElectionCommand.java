@@ -20,9 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/**
- * {@code cairn-bench election}: how long a cluster is without a leader, and without acknowledged writes, when its leader is killed.
- */
+/** {@code cairn-bench election}: measures how long a cluster has no leader, and acknowledges no writes, after its leader is killed. */
 @Command(
     name = "election",
     description = {
@@ -97,7 +95,7 @@ final class ElectionCommand implements Callable<Integer> {
         }
     }
 
-    /** Returns the same figures for the JSON file. */
+    /** Prints the results of one series and returns them as a JSON object. */
     private Map<String, Object> print(final LeaderKills.Series series) {
         final List<LeaderKills.Kill> done = series.kills();
         final LeaderKills.Signal signal = series.signal();

@@ -11,9 +11,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * How the engine is opened.
- */
+/** Command-line options that configure the embedded engine. */
 final class EngineOptions {
     @Option(names = "--profile", paramLabel = "NAME",
         description = "Configuration profile: balanced (default), low-latency, throughput, durable, small.")
@@ -41,7 +39,7 @@ final class EngineOptions {
         return new EngineSettings(profile, durability, threading, overrides, config);
     }
 
-    /** Refuses what no engine would open, before any time is spent. */
+    /** Rejects an unknown profile before the benchmark starts. */
     void check() {
         if (profile != null) {
             try {

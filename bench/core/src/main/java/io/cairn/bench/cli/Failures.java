@@ -5,14 +5,12 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.util.Locale;
 
-/**
- * Turns whatever went wrong into one line.
- */
+/** Formats exceptions as one-line error messages. */
 public final class Failures {
     private Failures() {
     }
 
-    /** Reason of an exception, in words, on one line. */
+    /** Returns a readable one-line reason for the exception. */
     public static String reason(final Throwable failure) {
         if (failure instanceof NoSuchFileException) {
             return "no such file or directory";
@@ -28,7 +26,7 @@ public final class Failures {
         return text.lines().map(String::strip).filter(line -> !line.isEmpty()).reduce((first, second) -> first + "; " + second).orElse("unknown");
     }
 
-    /** The line for an exception nobody expected by name. */
+    /** Returns the error message for an exception other than {@link BenchException}. */
     static String unexpected(final Throwable failure) {
         if (failure instanceof OutOfMemoryError) {
             return "out of memory (" + reason(failure).toLowerCase(Locale.ROOT) + "): raise the heap with CAIRN_JVM_OPTS=-Xmx2g or lower --keys";

@@ -47,9 +47,9 @@ final class Figure16Command implements Callable<Integer> {
     private static final int VIRTUAL_TRIALS = 1000;
     private static final int ENGINE_TRIALS = 100;
     private static final int ESTIMATE_TRIALS = 50;
-    /** To launch five members, and to close them. */
+    /** Estimated time to start and close five members. */
     private static final long LAUNCH_NS = TimeUnit.SECONDS.toNanos(2);
-    /** Heartbeats that a trial waits for besides, before it and until the dead member is back. */
+    /** Estimated overhead of a trial in heartbeat intervals: the waits before the leader is killed and until it has rejoined. */
     private static final int HEARTBEATS_BESIDE = 3;
 
     @Spec
@@ -99,17 +99,17 @@ final class Figure16Command implements Callable<Integer> {
 
     private final Progress progress = new Progress();
 
-    /** With the question, without it, or one after the other. */
+    /** Whether trials run with PreVote, without it, or both ways. */
     enum PreVote {
         ON, OFF, BOTH
     }
 
-    /** What the members are. */
+    /** Whether members are simulated on virtual time, are real engines, or both. */
     enum Ground {
         VIRTUAL, ENGINE, BOTH
     }
 
-    /** Where members wait. */
+    /** Where the broadcast time is spent: in disk writes, in the network, or in disk writes as fast as those of the Raft paper. */
     enum Place {
         DISK, NETWORK, PAPER
     }
@@ -247,7 +247,7 @@ final class Figure16Command implements Callable<Integer> {
         return document;
     }
 
-    /** A range as the figure names it. */
+    /** Parses an election timeout range as labelled in figure 16, such as {@code 150-300}. */
     static final class Range implements ITypeConverter<TimeoutRange> {
         @Override
         public TimeoutRange convert(final String text) {

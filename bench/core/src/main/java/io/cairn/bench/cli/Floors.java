@@ -22,14 +22,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The floors of one benchmark: measured a slice at a time, before each run, so that they saw the same machine as the runs did.
+ * Measures the baselines ("floors") of a benchmark. A short slice is measured before each run, so that baselines and runs see the same machine
+ * conditions.
  */
 public final class Floors implements AutoCloseable {
     private static final int RING_MESSAGE_BYTES = 64;
     private static final int FORCES_PER_SLICE = 300;
     private static final long RING_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(400);
     private static final long RATE_SLICE_NS = TimeUnit.SECONDS.toNanos(1);
-    /** Above it, two threads have no time between two messages. */
+    /** Highest rate per second for the fixed-rate baselines. At higher rates the ring's two threads are never idle between messages. */
     private static final long RATE_MAX = 1_000_000;
     private static final long JITTER_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(700);
 
@@ -47,7 +48,7 @@ public final class Floors implements AutoCloseable {
         this(directory, recordBytes, 1);
     }
 
-    /** With several members, what it costs when all of them force at once is a floor as well. */
+    /** With two or more members, also measures the baseline for concurrent fsyncs by all members. */
     Floors(final Path directory, final int recordBytes, final int members) {
         this.directory = directory;
         try {
@@ -58,7 +59,7 @@ public final class Floors implements AutoCloseable {
         }
     }
 
-    /** Measures what the rings alone take at the rate of an open loop. */
+    /** Measures the ring round trip at the rate of the open loop. */
     void measureRate(final long ratePerSecond) {
         if (ratePerSecond <= RATE_MAX) {
             rate = ratePerSecond;
@@ -66,7 +67,7 @@ public final class Floors implements AutoCloseable {
         }
     }
 
-    /** Prepares the file of the plain group commit; early, so that the disk has settled by the first run. */
+    /** Creates the file for the group commit baseline. Call this early, so that the disk is idle again before the first run. */
     void prepareGroupCommit(final long ratePerSecond, final long durationNs) {
         try {
             groupCommit = ratePerSecond > RATE_MAX ? null : new GroupCommitFloor(directory, force.recordBytes(), ratePerSecond, durationNs);
@@ -75,7 +76,7 @@ public final class Floors implements AutoCloseable {
         }
     }
 
-    /** One run of the plain group commit, if it was prepared. */
+    /** Measures one run of the group commit baseline, if it was prepared. */
     void measureGroupCommit() {
         if (groupCommit == null) {
             return;
@@ -93,7 +94,7 @@ public final class Floors implements AutoCloseable {
         return groupCommitRuns;
     }
 
-    /** Measures all floors for a while; the engine is idle meanwhile. */
+    /** Measures one slice of the ring, jitter and fsync baselines. The engine must be idle. */
     public void measureSlice() {
         ring.measure(RING_SLICE_NS);
         jitter.measure(JITTER_SLICE_NS);
@@ -107,7 +108,7 @@ public final class Floors implements AutoCloseable {
         }
     }
 
-    /** What was measured. */
+    /** Returns the baselines, each aggregated over all slices. */
     public List<Floor> results() {
         final Map<String, Object> methods = new LinkedHashMap<>();
         for (final ForceFloor.Method method : ForceFloor.Method.values()) {

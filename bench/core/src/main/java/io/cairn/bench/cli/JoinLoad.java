@@ -22,11 +22,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Puts at a fixed rate, without a break over several phases, each recorded by itself; nothing that one phase leaves behind is measured in neither.
- * The generator's thread parks where nothing is due: members in processes of their own need the core, and what the park adds, it adds in every
- * phase.
+ * An open loop of puts that runs without a break across several phases and records each phase separately. An operation that outlasts its phase counts
+ * in the next one.
  *
- * <p>Owner: the generator's thread.
+ * <p>The generator thread parks while no put is due, because the member processes need the core. Parking adds the same latency in every phase.
+ *
+ * <p>Used only by the generator thread.
  */
 final class JoinLoad {
     private static final long LONGEST_NS = TimeUnit.MINUTES.toNanos(30);
@@ -56,7 +57,7 @@ final class JoinLoad {
         begin();
     }
 
-    /** From here on it is another phase. */
+    /** Starts a new phase and discards the latencies recorded so far. */
     void begin() {
         recorder.reset();
         phaseStartNs = System.nanoTime();
@@ -79,7 +80,7 @@ final class JoinLoad {
         driveUntil(() -> false, durationNs);
     }
 
-    /** @return whether it came true in time. */
+    /** Runs the load until the condition holds. Returns false if {@code durationNs} elapses first. */
     boolean driveUntil(final BooleanSupplier condition, final long durationNs) {
         final long startNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
@@ -99,7 +100,7 @@ final class JoinLoad {
         loop = null;
     }
 
-    /** @return the phase, which ends here. */
+    /** Ends the current phase, starts the next one, and returns the result of the ended phase. */
     Result end(final String variant) {
         final long tookNs = System.nanoTime() - phaseStartNs;
         final Histogram histogram = recorder.histogram(LoadOperation.PUT).copy();

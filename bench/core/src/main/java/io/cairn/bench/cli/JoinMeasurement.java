@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A blank member joins a cluster under a load of puts, or a follower comes back to it: the latency of the puts, and what members sent to each other.
+ * Measures put latency and snapshot traffic while an empty member joins a cluster, or while a restarted follower catches up.
  *
- * <p>Owner: the generator's thread, which also asks the members how far they are.
+ * <p>Used only by the generator thread, which also polls the members' status.
  */
 final class JoinMeasurement {
     private static final long ARRIVAL_NS = TimeUnit.MINUTES.toNanos(15);
@@ -34,7 +34,7 @@ final class JoinMeasurement {
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int BETWEEN_SNAPSHOTS = 100;
     private static final int WINDOW = 200;
-    /** A leader keeps for a minute what a member to which it has sent a snapshot goes on from. */
+    /** Timeout for log compaction. After sending a snapshot, a leader retains the entries that follow it for one minute. */
     private static final long RELEASE_NS = TimeUnit.MINUTES.toNanos(3);
 
     private final ProcessCluster rig;
@@ -166,8 +166,8 @@ final class JoinMeasurement {
     }
 
     /**
-     * Full snapshots of each member, with puts in between, until the leader's log begins at an entry or behind it: two at least, since the log is
-     * released behind the older one.
+     * Alternates full snapshots on every member with puts until the leader's first log index is at least {@code first}. This takes at least two
+     * snapshots, because the log is compacted only up to the older one.
      */
     private void releaseLog(final int leader, final long first, final KeyChooser keys) {
         final long sinceNs = System.nanoTime();
@@ -183,7 +183,7 @@ final class JoinMeasurement {
             ": set log.trailing.entries and log.trailing.bytes lower, or more keys");
     }
 
-    /** The leader is asked how far it is as often as while a member joins, so that what asking costs is the same in every phase. */
+    /** Runs the load while polling the leader's status as often as during a join, so that polling costs the same in every phase. */
     private void watch(final int leader, final long durationNs) {
         isSeen(leader, status -> false, durationNs);
     }
@@ -194,7 +194,10 @@ final class JoinMeasurement {
         }
     }
 
-    /** A member that has only just been started does not answer at once. */
+    /**
+     * Runs the load and polls a member until its status meets the condition; returns false on timeout. Failed requests are retried, because a member
+     * that has just started may not answer yet.
+     */
     private boolean isSeen(final int member, final Predicate<MemberStatus> condition, final long patienceNs) {
         final long sinceNs = System.nanoTime();
         CompletableFuture<AdminReply> answer = null;

@@ -20,9 +20,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Questions to the members of a cluster of processes while a load goes on: who asks gives a turn of the load, which is taken until the answer is
- * here.
- * Owner: the generator's thread.
+ * Sends admin requests to member processes without interrupting the load: the {@code turn} callback runs the load while a reply is pending. Used only
+ * by the generator thread.
  */
 final class JoinMembers {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -69,7 +68,7 @@ final class JoinMembers {
         throw new BenchException("there is no leader");
     }
 
-    /** All that run, one after the other: their disk is one. */
+    /** Takes a snapshot on each running member, one at a time because they share a disk. */
     void takeSnapshots() {
         for (int member = 0; member < count(); member++) {
             if (process(member).isAlive()) {
@@ -92,7 +91,7 @@ final class JoinMembers {
         return rig.processes().dataDirectory(member).resolve("counters.dat");
     }
 
-    /** What members have sent to each other, all of them together: whole snapshots, increments, and the bytes of each. */
+    /** Returns the number and size of the full and incremental snapshots sent, summed over all members. */
     Map<String, Long> sent() {
         final Map<String, Long> sent = new LinkedHashMap<>();
         for (final EngineCounter counter : SENT) {
@@ -120,7 +119,7 @@ final class JoinMembers {
         };
     }
 
-    /** The last lines that every member wrote to standard error. */
+    /** Returns the last lines of each member's standard error. */
     List<String> tails() {
         final List<String> tails = new ArrayList<>();
         for (int member = 0; member < count(); member++) {

@@ -2,7 +2,7 @@ package io.cairn.bench.cli;
 
 import picocli.CommandLine.Option;
 
-/** What a member that joins, or comes back, is measured for. */
+/** Command-line options for measuring a member that joins the cluster or returns to it. */
 final class JoinOptions {
     private static final long CHANGED_SHARE = 100;
 
@@ -31,7 +31,7 @@ final class JoinOptions {
 
     void prepare(final ClusterOptions cluster) {
         cluster.isProcesses = true;
-        // Two full snapshots release the log behind the older one; what is left of it must be less than the state.
+        // The log is compacted up to the older of two full snapshots. The trailing log that remains must be smaller than the state.
         cluster.overrides.putIfAbsent("snapshot.incremental", "false");
         cluster.overrides.putIfAbsent("log.trailing.entries", Long.toString(cluster.keys / CHANGED_SHARE));
     }

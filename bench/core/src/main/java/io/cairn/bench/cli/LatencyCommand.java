@@ -27,9 +27,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench latency}: put and get, open and closed loop, on a real embedded engine, beside the floors of the machine.
- */
+/** {@code cairn-bench latency}: measures put and get latency of an embedded engine in open and closed loops, along with the machine's baselines. */
 @Command(
     name = "latency",
     description = {
@@ -41,7 +39,7 @@ import java.util.concurrent.TimeUnit;
 final class LatencyCommand implements Callable<Integer> {
     private static final long WARM_UP_OPERATIONS_MAX = 1_500_000;
 
-    /** The phases of a run, in their order. */
+    /** The phases of a run, in execution order. */
     private enum Row {
         PUT_OPEN(LoadOperation.PUT, true),
         PUT_CLOSED(LoadOperation.PUT, false),

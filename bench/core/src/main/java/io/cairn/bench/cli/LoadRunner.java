@@ -19,19 +19,19 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Runs the benchmarks of an embedded engine, which differ only in their phases: opens an engine, loads the keys, repeats the phases and writes the
- * report. A mixin with the options that they share. One thread.
+ * Runs a benchmark of an embedded engine: opens the engine, loads the keys, repeats the command's phases and writes the report. Also a picocli mixin
+ * with the options that these commands share. Not thread-safe.
  */
 final class LoadRunner {
-    /** A stretch of load, and the series that its operations are counted in. */
+    /** One period of load, and the series in which its operations are recorded. */
     record Phase(String name, List<Series> series, Function<KeyChooser, PhaseOutcome> load) {
     }
 
-    /** The open and loaded engine. */
+    /** An open engine with all keys loaded, ready to be measured. */
     record Setup(DataDirectory directory, EmbeddedEngine engine, Bench bench) {
     }
 
-    /** The option of the commands with closed-loop phases. */
+    /** The option shared by commands that have closed-loop phases. */
     static final class ClosedPhases {
         @Option(names = "--operations-max", paramLabel = "N", defaultValue = "1m", converter = Converters.Count.class,
             description = "Maximum operations per closed-loop phase, to bound disk use (default: ${DEFAULT-VALUE}).")
@@ -42,7 +42,7 @@ final class LoadRunner {
         }
     }
 
-    /** What a command measured. */
+    /** The measurements that a command returns for the report. */
     record Measured(List<Phase> phases, List<List<Result>> byRun, Map<String, Object> configuration, List<Floor> floors, List<String> findings) {
     }
 
@@ -60,7 +60,7 @@ final class LoadRunner {
     long runs;
 
     final Progress progress = new Progress();
-    /** Whether the report gets a timeline of each phase. */
+    /** True if the report includes a timeline of each phase. */
     boolean hasTimelines;
 
     private TimelineRecorder timelines = TimelineRecorder.off();
@@ -71,12 +71,12 @@ final class LoadRunner {
         output.check();
     }
 
-    /** The benchmark takes the snapshots itself, unless the command line sets a trigger. */
+    /** Disables automatic snapshots for benchmarks that take their own. Triggers set on the command line still apply. */
     void disableSnapshotTriggers() {
         List.of("entries", "bytes", "ratio", "interval").forEach(trigger -> engineOptions.overrides.putIfAbsent("snapshot.trigger." + trigger, "0"));
     }
 
-    /** @return the exit code. */
+    /** Opens and loads the engine, runs the measurement, writes the report, and returns the exit code. */
     int run(final CommandSpec command, final long inFlightMax, final int batch, final Function<Setup, Measured> measurement) {
         check(command);
         try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory);
@@ -100,7 +100,7 @@ final class LoadRunner {
         }
     }
 
-    /** A client that batches cannot load the keys: another one does. */
+    /** Loads the keys with a separate, non-batching client and returns the rate in puts per second. */
     private double loadSingly(final EmbeddedEngine engine) {
         try (Bench loader = new Bench(engine, data, progress, 1)) {
             return loader.load();
@@ -108,9 +108,9 @@ final class LoadRunner {
     }
 
     /**
-     * Records all phases, {@code --runs} times.
+     * Runs and records all phases {@code --runs} times.
      *
-     * @param beforeRun measures the machine by itself before each run; results then also say how long it stalled the generator. May be null.
+     * @param beforeRun measures the baselines before each run, or null. If it is given, the results also include the generator's jitter.
      */
     List<List<Result>> repeat(final Bench bench, final List<Phase> phases, final Runnable beforeRun) {
         bench.begin();

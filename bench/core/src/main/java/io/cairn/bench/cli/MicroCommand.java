@@ -40,9 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
-/**
- * {@code cairn-bench micro}: the JMH benchmarks of the parts, in forked JVMs with the same flags, with the GC profiler.
- */
+/** {@code cairn-bench micro}: runs the JMH microbenchmarks with the GC profiler, in forked JVMs that inherit this JVM's flags. */
 @Command(
     name = "micro",
     description = "JMH benchmarks of the parts: CRC32C, command codec, page copy, freeze, B-tree, ring hop, log append. Each runs in JVMs of its own,"

@@ -17,9 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/**
- * Where a report goes besides standard output.
- */
+/** Command-line options for writing the report to files, in addition to standard output. */
 public final class OutputOptions {
     @Option(names = "--json", paramLabel = "FILE", description = "Write everything that was measured as JSON.")
     Path json;
@@ -33,7 +31,7 @@ public final class OutputOptions {
 
     private String busyBefore;
 
-    /** Refuses files that could not be written at the end, before any time is spent, and looks whether the machine is quiet. */
+    /** Checks before the benchmark starts that the output files are writable, and records whether the machine is already busy. */
     public void check() {
         busyBefore = MachineFacts.busyBefore();
         check("--json", json);
@@ -41,7 +39,7 @@ public final class OutputOptions {
         check("--hgrm", hgrm);
     }
 
-    /** Refuses a file that could not be written. */
+    /** Throws if the file is not writable. A null file is ignored. */
     public static void check(final String option, final Path file) {
         if (file == null) {
             return;
@@ -58,7 +56,7 @@ public final class OutputOptions {
         }
     }
 
-    /** Prints the table and writes the files asked for. */
+    /** Prints the text report and writes the requested files. */
     public void write(final PrintWriter out, final Document measured, final Map<String, Histogram> histograms) {
         final Document document = busyBefore == null ? measured : measured.found(busyBefore);
         out.print(TextReport.render(document));
@@ -78,7 +76,7 @@ public final class OutputOptions {
         }
     }
 
-    /** Writes a file and says so, unless it is null. */
+    /** Writes the text to the file and prints the file's name. Does nothing if the file is null. */
     public static void write(final PrintWriter out, final Path file, final Supplier<String> text) {
         try {
             if (file != null) {

@@ -5,9 +5,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * Says on standard error what is going on, on one line that is written over, and only where standard error is a terminal.
- */
+/** Shows progress on standard error as a single line that is overwritten. Prints nothing unless standard error is a terminal. */
 public final class Progress implements AutoCloseable {
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
 
@@ -24,7 +22,7 @@ public final class Progress implements AutoCloseable {
         this.isShown = isShown;
     }
 
-    /** Replaces the line. */
+    /** Replaces the progress line with the given text. */
     public void say(final String text) {
         if (isShown) {
             final int before = width;
@@ -34,7 +32,7 @@ public final class Progress implements AutoCloseable {
         }
     }
 
-    /** Wipes the line away. */
+    /** Erases the progress line. */
     public void done() {
         if (isShown && width > 0) {
             out.print("\r" + " ".repeat(width) + "\r");

@@ -33,9 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * {@code cairn-bench recovery}: how long opening takes, against the length of the log and the size of the state.
- */
+/** {@code cairn-bench recovery}: measures the time to open an engine, depending on log length and state size. */
 @Command(
     name = "recovery",
     description = {
@@ -99,7 +97,7 @@ final class RecoveryCommand implements Callable<Integer> {
         }
     }
 
-    /** Checked before the measurement, which deletes the directory however it ends. */
+    /** Rejects an existing directory, because the measurement always deletes its directory afterwards. */
     private static Path unused(final Path directory) {
         if (Files.exists(directory)) {
             throw new BenchException(directory + " exists: give another --data-dir");
@@ -140,11 +138,11 @@ final class RecoveryCommand implements Callable<Integer> {
         }
     }
 
-    /** Times of all runs. */
+    /** The times to open the engine and to read its files with {@code cat}, one element per run. */
     private record Opened(long[] opensNs, long[] catsNs) {
     }
 
-    /** In each run, reads one part of the directory with cat and then opens the engine, both from a cold page cache. */
+    /** In each run, times {@code cat} on the subdirectory {@code part} and then times opening the engine, both with a cold page cache. */
     private Opened reopen(final Path directory, final String part, final String operation, final String mode, final long units) throws IOException {
         final Opened opened = new Opened(new long[byRun.size()], new long[byRun.size()]);
         for (int run = 0; run < runner.runs; run++) {

@@ -21,9 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/**
- * {@code cairn-bench report}: shows a JSON document again, or several side by side.
- */
+/** {@code cairn-bench report}: prints a saved JSON result, or compares several. */
 @Command(
     name = "report",
     description = {
@@ -69,13 +67,13 @@ final class ReportCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** The names of the files, or their paths if two have the same name. */
+    /** Returns a label for each file: its name, or its path if the names are not unique. */
     private List<String> names() {
         final List<String> names = files.stream().map(file -> file.getFileName().toString().replaceFirst("\\.json$", "")).toList();
         return names.stream().distinct().count() == names.size() ? names : files.stream().map(Path::toString).toList();
     }
 
-    /** A series that cannot be judged fails too, so that a broken benchmark does not pass. */
+    /** Throws on a regression, and also if a series cannot be compared, so that a broken benchmark does not pass. */
     private void judge(final List<Pair> pairs) {
         if (pairs.isEmpty()) {
             throw new BenchException(files.get(0) + " has no series" + (series == null ? "" : " whose name contains '" + series + "'") + " to judge");
@@ -100,7 +98,7 @@ final class ReportCommand implements Callable<Integer> {
     private static Document read(final Path file) {
         try {
             final Document document = Document.fromJson(Json.read(Files.readString(file)));
-            // Parsed here so that the error names the file.
+            // Parse the timelines now, so that a parse error names the file.
             Timeline.of(document);
             return document;
         } catch (final IOException ex) {

@@ -10,11 +10,9 @@ import org.HdrHistogram.Histogram;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * Collects the phases of one series over the runs: each run by itself, and all together.
- */
+/** Accumulates the results of one series (an operation under one load pattern) over all runs. */
 final class Series {
-    /** Field of a result. */
+    /** JSON field that holds the generator's jitter during a phase. */
     static final String JITTER = "jitterMeanwhileNs";
 
     private final String operation;
@@ -41,12 +39,12 @@ final class Series {
         this.more = more;
     }
 
-    /** Adds a phase and returns its result by itself. */
+    /** Adds one run's outcome to the total and returns the result of that run alone. */
     Result add(final PhaseOutcome outcome) {
         return add(outcome, null);
     }
 
-    /** The same, with what the machine alone did to the thread that made the load, or null. */
+    /** Like {@link #add(PhaseOutcome)}, and also records the generator's jitter during the phase unless {@code meanwhile} is null. */
     Result add(final PhaseOutcome outcome, final Histogram meanwhile) {
         final Series single = new Series(operation, operationId, mode, rate, more);
         single.accumulate(outcome, meanwhile);
@@ -71,7 +69,7 @@ final class Series {
         outcome.allocatedBytes().forEach((thread, bytes) -> allocatedBytes.merge(thread, bytes, Long::sum));
     }
 
-    /** All phases together. */
+    /** Returns the result aggregated over all runs. */
     Result result() {
         final Map<String, Object> fields = new LinkedHashMap<>(more);
         fields.put("backPressured", backPressured);
@@ -108,7 +106,7 @@ final class Series {
         return total;
     }
 
-    /** What went wrong, on one line, or null. */
+    /** Returns a one-line description of failed or unanswered operations, or null if there were none. */
     String failure() {
         if (failed == 0 && unanswered == 0) {
             return null;

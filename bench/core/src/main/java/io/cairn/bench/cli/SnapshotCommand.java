@@ -27,9 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench snapshot}: latency of puts at a fixed rate, with and without a running snapshot, in turns.
- */
+/** {@code cairn-bench snapshot}: measures put latency at a fixed rate, alternating between phases with and without a running snapshot. */
 @Command(
     name = "snapshot",
     description = {
@@ -123,7 +121,7 @@ final class SnapshotCommand implements Callable<Integer> {
         return new Measured(phases, byRun, configuration, List.of(), findings);
     }
 
-    /** @param loop keeps running beside the load; null for nothing. */
+    /** Creates a phase of puts during which {@code loop} takes snapshots continuously. If {@code loop} is null, no snapshots are taken. */
     private Phase phase(final Bench bench, final String name, final SnapshotLoop loop) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
         return new Phase(

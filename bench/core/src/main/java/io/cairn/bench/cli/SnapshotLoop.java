@@ -8,9 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/**
- * Keeps a snapshot running: each call starts the next one if none is running. Called by the generator's thread between duty cycles.
- */
+/** Takes snapshots back to back: {@link #run} starts a snapshot if none is in progress. Called by the generator thread between duty cycles. */
 final class SnapshotLoop implements Runnable {
     private static final long TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
 
@@ -42,7 +40,7 @@ final class SnapshotLoop implements Runnable {
         }
     }
 
-    /** Waits for the running snapshot, and starts none. */
+    /** Waits for the snapshot in progress without starting another. */
     void await() {
         final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (running != null && !running.isDone()) {
@@ -71,7 +69,7 @@ final class SnapshotLoop implements Runnable {
         }
     }
 
-    /** Forgets what was counted. */
+    /** Resets the snapshot statistics. */
     void forget() {
         count = 0;
         bytes = 0;

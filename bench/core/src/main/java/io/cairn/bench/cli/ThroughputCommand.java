@@ -20,9 +20,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench throughput}: commands per second with many in flight.
- */
+/** {@code cairn-bench throughput}: measures commands per second in a closed loop with many commands in flight. */
 @Command(
     name = "throughput",
     description = {

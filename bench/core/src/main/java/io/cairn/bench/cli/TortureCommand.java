@@ -28,9 +28,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench torture}: real member processes killed, paused and restarted at random under clients that record everything.
- */
+/** {@code cairn-bench torture}: randomly kills, pauses and restarts member processes while clients record a history, then checks that history. */
 @Command(
     name = "torture",
     description = {
@@ -164,7 +162,7 @@ final class TortureCommand implements Callable<Integer> {
         return document;
     }
 
-    /** Kinds of harm as a person writes them. */
+    /** Parses the fault names given to {@code --faults}. */
     static final class Faults implements ITypeConverter<FaultKind> {
         @Override
         public FaultKind convert(final String text) {

@@ -29,9 +29,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench tune}: tries the settings that matter on this machine and disk, and writes those that are faster as a configuration file.
- */
+/** {@code cairn-bench tune}: benchmarks the important settings on this machine and disk, and writes the faster values to a configuration file. */
 @Command(
     name = "tune",
     description = {
@@ -42,7 +40,7 @@ import java.util.concurrent.TimeUnit;
     })
 final class TuneCommand implements Callable<Integer> {
     private static final long COMPILE_NS = TimeUnit.SECONDS.toNanos(5);
-    /** No setting is begun after this time with --quick; one takes some ten seconds. */
+    /** With {@code --quick}, no further setting is tried after this time. Trying one setting takes about ten seconds. */
     private static final long QUICK_NS = TimeUnit.SECONDS.toNanos(40);
     private static final int QUICK_SHARE = 5;
     private static final int LONG_MINUTES = 15;
@@ -107,7 +105,7 @@ final class TuneCommand implements Callable<Integer> {
     private OutputOptions output;
 
     private final Progress progress = new Progress();
-    /** Null if none was given. */
+    /** The workload to tune for, or null if none was given. */
     private Workload workload;
 
     @Override
@@ -143,7 +141,7 @@ final class TuneCommand implements Callable<Integer> {
             (int) valueBytes);
     }
 
-    /** The workload with the options applied, which {@link #plan} has checked; null if none was given. */
+    /** Returns the workload with the command-line options applied, or null if none was given. {@link #plan} has already validated the options. */
     private Workload workload(final TunePlan defaults) {
         final CommandLine commandLine = spec.commandLine();
         if (workloadName == null) {
@@ -190,7 +188,7 @@ final class TuneCommand implements Callable<Integer> {
         return questions.stream().map(question -> only.contains(question.key().name()) ? question : question.closed("left out by --only")).toList();
     }
 
-    /** A workload file that was written for a few long runs takes hours here. */
+    /** Prints the expected duration if it is long. Tuning with a workload file that was written for a few long runs can take hours. */
     private void announceIfLong(final TunePlan plan, final List<Question> questions) {
         final long turns = plan.runs() * questions.stream().filter(Question::isOpen).mapToLong(question -> question.values().size()).sum();
         final long minutes = turns * TimeUnit.NANOSECONDS.toSeconds(plan.warmUpNs() + plan.durationNs()) / 60;

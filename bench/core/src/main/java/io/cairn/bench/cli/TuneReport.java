@@ -28,15 +28,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/**
- * Collects what {@code tune} has seen: says where it is, and makes the report and the file of it. One thread.
- */
+/** Collects the measurements of {@code tune}, shows progress, and renders the report and the configuration file. Not thread-safe. */
 final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
     private static final double ENOUGH = 0.9;
 
     private final EffectiveConfiguration configuration;
     private final TunePlan plan;
-    /** Null if no workload file was given. */
+    /** The workload being tuned for, or null if none was given. */
     private final Workload workload;
     private final boolean isQuick;
     private final DataDirectory directory;
@@ -66,7 +64,7 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         }
     }
 
-    /** A constant as a configuration has it. */
+    /** Returns an enum constant as it is spelled in a configuration file. */
     static String word(final Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
@@ -95,13 +93,13 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         return outcome.total("open", Map.of(Result.VARIANT, variant));
     }
 
-    /** For each value that was tried, all its turns together. */
+    /** Returns one result per tried value, aggregated over all turns of that value. */
     private List<Result> results() {
         return workload == null ? series.values().stream().map(one -> withoutThreads(one.result())).toList() :
             outcomes.entrySet().stream().map(entry -> result(entry.getKey(), entry.getValue())).toList();
     }
 
-    /** The configuration file. */
+    /** Returns the text of the tuned configuration file. */
     String file(final String command, final List<Decision> decisions) throws IOException {
         final Map<String, Object> machine = MachineFacts.of(directory.path());
         final List<String> head = new ArrayList<>();
@@ -125,7 +123,7 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         return TunedFile.render(head, configuration.profileName(), configuration.text(ConfigKeys.DURABILITY), decisions);
     }
 
-    /** What speaks against relying on the figures, or on the file elsewhere. */
+    /** Returns warnings that the results may be unreliable or may not apply in another environment. */
     private List<String> doubts() {
         final List<String> doubts = new ArrayList<>();
         if (isQuick) {
@@ -150,7 +148,7 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         return doubts;
     }
 
-    /** The table, and what was decided. */
+    /** Builds the report with the measurements and the decision for each setting. */
     Document document(final List<Decision> decisions) {
         final Map<String, Object> asked = new LinkedHashMap<>();
         asked.put("rate", plan.rate());
@@ -182,7 +180,7 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
             MachineFacts.of(directory.path()), results(), List.of(), runs, Map.of("findings", findings, "settings", settings));
     }
 
-    /** Who allocates what is another question, and a line for each value that was tried. */
+    /** Removes the per-thread allocation figures, which are irrelevant to tuning and would add a line for each tried value. */
     private static Result withoutThreads(final Result result) {
         final Map<String, Object> more = new LinkedHashMap<>(result.more());
         more.remove("allocatedBytesPerOperationByThread");

@@ -23,7 +23,8 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 
 /**
- * {@code cairn-bench wal}: appends to the log alone: a burst on recycled segments, and a sustained stream beside the disk's own sequential write.
+ * {@code cairn-bench wal}: measures appends to the write-ahead log in isolation, as a burst into recycled segments and as a sustained stream. The
+ * baseline is the disk's sequential write rate.
  */
 @Command(
     name = "wal",
@@ -79,7 +80,7 @@ final class WalCommand implements Callable<Integer> {
             FileTrees.delete(place);
             Result disk = null;
             for (int turn = 0; turn < 2; turn++) {
-                // In turns, so that neither always finds the disk as the burst has left it.
+                // Alternate the order, so that the same measurement does not always follow the burst.
                 if (turn == run % 2) {
                     progress.say(of + "sustained");
                     results.add(sustained(place));
@@ -96,7 +97,7 @@ final class WalCommand implements Callable<Integer> {
         final List<Result> medians = new ArrayList<>();
         for (int i = 0; i < byRun.get(0).size(); i++) {
             final int series = i;
-            // Runs cannot be added up, so the one with the median rate is shown; of an even number, the slower of the two in the middle.
+            // Runs cannot be merged, so report the run with the median rate. For an even count, take the slower of the middle two.
             medians.add(byRun.stream().map(results -> results.get(series)).sorted(Comparator.comparingDouble(Result::achievedRate)).toList()
                 .get((byRun.size() - 1) / 2));
         }
@@ -125,7 +126,7 @@ final class WalCommand implements Callable<Integer> {
         try (LogRig rig = new LogRig(place, (int) payloadBytes, segments)) {
             final long records = Math.max(1, burstBytes / rig.recordBytes());
             rig.prepare();
-            // Every segment has been full once before the clock starts.
+            // Fill every segment once before timing starts.
             rig.append((long) segments * LogRig.segmentBytes() / rig.recordBytes());
             rig.recycle();
             final long stallsBefore = rig.stalls();

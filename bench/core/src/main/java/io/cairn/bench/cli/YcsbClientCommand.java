@@ -22,9 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/**
- * {@code cairn-bench ycsb-client}: YCSB's own client on an embedded engine.
- */
+/** {@code cairn-bench ycsb-client}: runs the official YCSB client against an embedded engine. */
 @Command(
     name = "ycsb-client",
     description = {

@@ -20,9 +20,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench ycsb}: the six core mixes of YCSB (Cooper et al., SoCC 2010).
- */
+/** {@code cairn-bench ycsb}: runs the six core workloads of YCSB (Cooper et al., SoCC 2010). */
 @Command(
     name = "ycsb",
     description = {
@@ -54,7 +52,7 @@ final class YcsbCommand implements Callable<Integer> {
         description = "Time of each phase (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    /** Weights in the order of {@link LoadOperation}: put, get, scan, insert. */
+    /** Returns the operation weights of each workload, indexed by {@link LoadOperation}: put, get, scan, insert. */
     private static Map<String, double[]> mixes() {
         final Map<String, double[]> mixes = new LinkedHashMap<>();
         mixes.put("A", new double[] {50, 50});

@@ -1,2 +1,2 @@
-/** The commands of {@code cairn-bench}: their options, wired to load generators, baselines, the engine and reports. */
+/** The commands of {@code cairn-bench}. Each parses its options and connects load generators, baselines, the engine and reports. */
 package io.cairn.bench.cli;
