@@ -1,6 +1,6 @@
 package io.cairn.bench.cluster;
 
-/** Runs a duty cycle on a thread of its own while the generator's thread, which owns this, does not. */
+/** Runs a duty cycle on a background thread during periods when the generator thread does not run it. Controlled only by the generator thread. */
 final class BackgroundLoop {
     private final String name;
     private final Runnable cycle;
@@ -32,7 +32,7 @@ final class BackgroundLoop {
         }
     }
 
-    /** Throws what the duty cycle threw, if anything. */
+    /** Rethrows the exception that ended the duty cycle, if any. */
     void checkFailure() {
         if (thread != null && failure != null) {
             throw failure;
@@ -43,7 +43,7 @@ final class BackgroundLoop {
         return thread != null;
     }
 
-    /** Waits for the thread, and throws what the duty cycle threw, if anything. */
+    /** Stops and joins the thread, then rethrows the exception that ended the duty cycle, if any. */
     void stop() {
         isStopping = true;
         try {

@@ -4,29 +4,21 @@ import io.cairn.engine.CairnClient;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.YieldingIdleStrategy;
 
-/**
- * A cluster that was started for a measurement, and a client of it. One thread.
- */
+/** A cluster started for a benchmark, together with a connected client. Not thread-safe. */
 public interface ClusterRig extends AutoCloseable {
-    /** The client of the generator's thread; its work is done by whoever polls one of its clients. */
+    /** Returns the client for the generator thread. It runs in invoker mode, so polling one of its key-value clients drives it. */
     CairnClient client();
 
-    /**
-     * Between measurements: members go on by themselves, without taking much time from what is measured meanwhile.
-     */
+    /** Enters idle mode between measurements: a background thread keeps the cluster and client alive with little CPU. */
     void rest();
 
-    /** From now on the generator's thread calls {@link #doWork()} without pause, or members have threads that do not rest. */
+    /** Leaves idle mode before a measurement. From now on the generator thread must call {@link #doWork()} continuously. */
     void wake();
 
-    /** Gives members their turn where they have no thread. */
+    /** Runs one duty cycle of the members if they have no threads of their own, and returns the work count. */
     int doWork();
 
-    /**
-     * What the generator's thread does while it has nothing to do: members with threads of their own, on this machine, need the core as well.
-     *
-     * @return an idle strategy without state.
-     */
+    /** Returns a stateless idle strategy for the generator thread. The default yields, because the members' threads compete for the same cores. */
     default IdleStrategy generatorIdle() {
         return YieldingIdleStrategy.INSTANCE;
     }

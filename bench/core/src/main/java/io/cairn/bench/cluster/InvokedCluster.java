@@ -22,16 +22,19 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Members inside this process, all in invoker mode and all inside one invoked media driver: on one thread with the generator, so that not even two
- * cores are needed, or on a second one. Members reach each other, and the client reaches them, over shared memory or over UDP on the loopback.
+ * A cluster in this process whose members and shared media driver all run in invoker mode. They are driven either by the generator thread, so that
+ * one core suffices, or by a second thread. Members and client communicate over shared memory or loopback UDP.
  *
- * <p>Owned by the generator's thread. A background thread drives members while they are launched and while nothing is measured.
+ * <p>Owned by the generator thread. A background thread drives the members during startup and between measurements.
  */
 public final class InvokedCluster implements ClusterRig {
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long REST_NS = 300_000;
     private static final int PORTS = 10;
-    /** A turn of the driver takes one datagram from each socket, and the leader's gets one from each follower: what comes late must not pile up. */
+    /**
+     * Driver duty cycles per round over UDP. One cycle reads one datagram per socket, but the leader's socket receives one from each follower, so a
+     * single cycle would let a backlog build up.
+     */
     private static final int DRIVER_TURNS = 2;
     private static final int CLIENT_BUFFER_LENGTH = 1 << 24;
 
@@ -61,14 +64,13 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     /**
-     * Launches members, waits for a leader, connects.
+     * Starts the members, waits for a leader and connects a client. The cluster is returned in idle mode; see {@link #rest}.
      *
-     * @param directory      gets a directory for each member.
-     * @param settings       of every member; the threading mode is invoker whatever they say.
-     * @param isSharedMemory over Aeron IPC instead of UDP.
-     * @param isSecondThread members run on a thread of their own, together.
-     * @param secretFile     holds the secret of the cluster; null for none.
-     * @return resting.
+     * @param directory parent of the members' data directories.
+     * @param settings the settings of every member. The threading mode is always overridden with invoker.
+     * @param isSharedMemory true for Aeron IPC, false for UDP.
+     * @param isSecondThread true to drive all members from one separate thread instead of the generator thread.
+     * @param secretFile the file with the cluster secret, or null for no authentication.
      */
     public static InvokedCluster launch(
         final Path directory,
@@ -170,8 +172,8 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     /**
-     * Leader first, then as many of the others as make a majority with it, each time the next ones: in two rounds a command has passed through all
-     * that it waits for. Over UDP the driver carries what the leader has sent before the others look for it.
+     * Runs the leader and then just enough followers for a majority, rotating through the followers. A command thus commits within two rounds. Over
+     * UDP, the driver runs in between to deliver the leader's messages.
      */
     private int driveMembers() {
         int work = runDriver(isSharedMemory ? 1 : DRIVER_TURNS);
@@ -215,7 +217,7 @@ public final class InvokedCluster implements ClusterRig {
         return background.isRunning() ? 0 : driveMembers();
     }
 
-    /** There are no other threads. */
+    /** Busy-spins, because the members have no threads of their own that need this core. */
     @Override
     public IdleStrategy generatorIdle() {
         return BusySpinIdleStrategy.INSTANCE;
@@ -223,7 +225,7 @@ public final class InvokedCluster implements ClusterRig {
 
     @Override
     public void close() {
-        // The client says goodbye while members and driver still run.
+        // Close the client first, while the members and the driver can still process its disconnect.
         CloseHelper.quietClose(client);
         try {
             background.stop();

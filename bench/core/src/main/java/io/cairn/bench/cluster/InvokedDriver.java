@@ -8,9 +8,7 @@ import org.agrona.concurrent.AgentInvoker;
 
 import java.nio.file.Path;
 
-/**
- * A media driver without threads, in a directory of its own in memory: whoever measures runs it.
- */
+/** An Aeron media driver in invoker mode, with a private directory in shared memory. The measuring thread must drive it through {@link #invoker}. */
 public final class InvokedDriver implements AutoCloseable {
     private static final int SOCKET_BUFFER_LENGTH = 2 << 20;
 
@@ -18,7 +16,6 @@ public final class InvokedDriver implements AutoCloseable {
     private final MediaDriver driver;
     private final AgentInvoker invoker;
 
-    /** Launches it. */
     public InvokedDriver() {
         try {
             driver = MediaDriver.launch(new MediaDriver.Context()
@@ -38,16 +35,12 @@ public final class InvokedDriver implements AutoCloseable {
         invoker = driver.sharedAgentInvoker();
     }
 
-    /** Where clients find it. */
+    /** Returns the Aeron directory that clients connect to. */
     public Path directory() {
         return Path.of(driver.aeronDirectoryName());
     }
 
-    /**
-     * Runs it.
-     *
-     * @return does its work, on whichever one thread calls it.
-     */
+    /** Returns the invoker that runs the driver's duty cycle. Only one thread may call it at a time. */
     public AgentInvoker invoker() {
         return invoker;
     }

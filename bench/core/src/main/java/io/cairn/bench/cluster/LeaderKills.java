@@ -31,10 +31,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Kills, freezes or stops the leader of a cluster of processes again and again, while a client writes, and takes the time: until another member
- * leads, and for how long writes were not acknowledged. The member is continued or started again, and has caught up, before the next signal.
+ * Measures failover by repeatedly killing, freezing or terminating the leader of a multi-process cluster while a client writes. Records the time
+ * until a new leader is elected and the time without acknowledged writes. The old leader is resumed or restarted, and catches up, before the next
+ * signal.
  *
- * <p>The client writes in rounds: each of its stores increments its own counter, and a round ends when all are answered. A wrong count fails the run.
+ * <p>The client writes in rounds: each store increments its own counter, and the round ends when all are acknowledged. A wrong count fails the run.
  */
 public final class LeaderKills {
     private static final long READY_NS = TimeUnit.SECONDS.toNanos(60);
@@ -49,58 +50,54 @@ public final class LeaderKills {
     private final Consumer<String> progress;
     private final Random random;
     private volatile boolean isStopping;
-    /** When the rounds ended, while a failover is watched; else null. */
+    /** Collects the end time of each write round during a failover; null at other times. */
     private volatile Queue<Long> roundEndsNs;
     private volatile long rounds;
-    /** How many of the stores take part in a round. */
+    /** Number of stores that write in each round. */
     private volatile int activeStores;
-    /** While a member starts and catches up, the writer pauses between rounds. */
+    /** True while a member restarts and catches up. The writer then pauses between rounds. */
     private volatile boolean isPaced = true;
     private CompletableFuture<Void> writer;
 
-    /** How the leader is lost. */
+    /** The signal sent to the leader. */
     public enum Signal {
-        /** SIGKILL. */
+        /** SIGKILL: the leader crashes. */
         KILL,
-        /** SIGSTOP: it freezes, and its ports stay open. */
+        /** SIGSTOP: the leader freezes with its ports still open. */
         STOP,
-        /** SIGTERM: it transfers leadership. */
+        /** SIGTERM: the leader transfers leadership and shuts down. */
         TERM
     }
 
     /**
-     * What is to be measured.
+     * The parameters of the benchmark.
      *
-     * @param kills     of leaders, for each signal and number of stores.
-     * @param stores    numbers of stores that write.
-     * @param directory gets the members' data.
-     * @param seed      of the moments of the kills.
+     * @param kills how many leaders to kill for each combination of signal and store count.
+     * @param stores the numbers of concurrently writing stores to try.
+     * @param directory parent of the members' data directories.
+     * @param seed random seed for the timing of the kills.
      */
     public record Plan(int members, int kills, List<Signal> signals, List<Integer> stores, Path directory, List<String> arguments, long seed) {
     }
 
-    /**
-     * The leaders that were lost in the same way.
-     *
-     * @param kills one for each leader.
-     */
+    /** The failovers measured for one combination of signal and store count. */
     public record Series(Signal signal, int stores, List<Kill> kills) {
     }
 
     /**
-     * One leader lost.
+     * The timings of one failover.
      *
-     * @param ledNs     from the signal until another member accepted commands, by that member's clock.
-     * @param silentNs  longest time between the ends of two rounds around the signal.
-     * @param resumedNs from the election to the end of the next round.
+     * @param ledNs time from the signal until the new leader accepted commands, by the new leader's clock.
+     * @param silentNs longest gap between two completed write rounds during the failover.
+     * @param resumedNs time from the election until the next write round completed.
      */
     public record Kill(long ledNs, long silentNs, long resumedNs) {
     }
 
     /**
-     * Nothing happens yet.
+     * Creates the benchmark without starting any process.
      *
-     * @param progress is told how far it is.
+     * @param progress receives progress messages.
      */
     public LeaderKills(final Plan plan, final Consumer<String> progress) {
         this.plan = plan;
@@ -109,9 +106,9 @@ public final class LeaderKills {
     }
 
     /**
-     * Does it.
+     * Starts the cluster and runs all failovers.
      *
-     * @param results gets a series for each signal and number of stores, as soon as it is complete.
+     * @param results receives the series for each signal and store count as soon as it is complete.
      */
     public void run(final Consumer<Series> results) {
         try (MemberProcesses processes = MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), List.of(), false, READY_NS);
@@ -139,7 +136,7 @@ public final class LeaderKills {
         }
     }
 
-    /** Closing the client closes its stores. */
+    /** Body of the writer thread. The stores need no cleanup here, because closing the client closes them. */
     private void write(final CairnClient client) {
         final List<KeyValueStore> stores = Stream.generate(client::keyValueStore).limit(Collections.max(plan.stores())).toList();
         final long run = System.currentTimeMillis();
@@ -198,7 +195,7 @@ public final class LeaderKills {
         for (final long endNs : endsNs) {
             silentNs = Math.max(silentNs, endNs - previousNs);
             previousNs = endNs;
-            // The time of the election is rounded down to a millisecond.
+            // Allow 1 ms of slack, because the election time is rounded down to a millisecond.
             if (resumedNs < 0 && endNs - signalledNs > ledNs + TimeUnit.MILLISECONDS.toNanos(1)) {
                 resumedNs = endNs - signalledNs - ledNs;
             }
@@ -206,7 +203,7 @@ public final class LeaderKills {
         return new Kill(ledNs, silentNs, resumedNs);
     }
 
-    /** Reads the members' counters, which costs them nothing. @return the member that was elected last, once that was at the given time or later. */
+    /** Waits for a leader elected at or after {@code notBeforeMs} and returns its id. Reads the counters files, which puts no load on the members. */
     private int awaitLeader(final MemberProcesses processes, final long notBeforeMs) {
         final int[] leader = {-1};
         await("a leader", () -> {
@@ -223,7 +220,7 @@ public final class LeaderKills {
         }
     }
 
-    /** All members follow one leader closely. */
+    /** Waits until there is a leader and all members have caught up, then lets the writer run at full speed for a second. */
     private void awaitCalm(final MemberProcesses processes, final CairnClient observer) {
         await("all members to be there", () -> {
             long furthest = 0;

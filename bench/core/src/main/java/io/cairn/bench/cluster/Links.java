@@ -11,22 +11,21 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * The links between member processes, each of which can be cut one way or lose some of what is sent: a small file, mapped by whoever decides and by
- * every member, one byte for each ordered pair: percent of the packets that are lost, 100 for a link that is cut. Members obey through
- * {@link LossyEndpoint}, which takes the place of what Aeron's driver sends through.
+ * Injects packet loss and one-way partitions between member processes. The controlling process and all members map a small file with one byte per
+ * ordered pair of members: the percentage of packets to drop. {@link LossyEndpoint} applies it inside each member's media driver.
  *
- * <p>Nothing of the machine's own network is touched, so it needs no rights and leaves nothing behind; clients reach every member all the time.
+ * <p>The machine's network configuration is untouched, so no privileges or cleanup are needed. Client traffic is never dropped.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 public final class Links {
-    /** All packets are lost. */
+    /** The loss percentage that drops every packet. */
     public static final int CUT = 100;
     static final String FILE = "torture.links";
     static final String MEMBER = "torture.member";
     static final String MEMBERS = "torture.members";
     static final String PORT = "torture.port";
-    /** Ports of each member. */
+    /** Number of consecutive ports reserved for each member. */
     static final int PORTS = 10;
 
     private final Path file;
@@ -35,10 +34,10 @@ public final class Links {
     private final MappedByteBuffer loss;
 
     /**
-     * All links are whole.
+     * Creates the links with no packet loss.
      *
-     * @param file    that says it; made anew.
-     * @param port    of the first member, ten for each.
+     * @param file the shared file, which is created or reset.
+     * @param port the first member's port. Each member has ten consecutive ports.
      */
     public Links(final Path file, final int members, final int port) {
         this.file = file;
@@ -56,7 +55,7 @@ public final class Links {
         }
     }
 
-    /** What makes a member's process obey. */
+    /** Returns the JVM flags that install {@link LossyEndpoint} in the given member's process. */
     public List<String> flags(final int id) {
         return List.of(
             "-D" + Configuration.SEND_CHANNEL_ENDPOINT_SUPPLIER_PROP_NAME + "=" + LossyEndpoint.class.getName(),
@@ -67,9 +66,9 @@ public final class Links {
     }
 
     /**
-     * From now on packets get lost.
+     * Sets the packet loss in one direction between two members.
      *
-     * @param percent of the packets, {@link #CUT} for all.
+     * @param percent the percentage of packets to drop, or {@link #CUT} for all.
      */
     public void lose(final int from, final int to, final int percent) {
         if (from != to) {
@@ -77,7 +76,7 @@ public final class Links {
         }
     }
 
-    /** All links are whole again. */
+    /** Removes the packet loss from all links. */
     public void mend() {
         for (int i = 0; i < members * members; i++) {
             loss.put(i, (byte) 0);

@@ -4,9 +4,7 @@ import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 
-/**
- * Rows of UDP ports on the loopback that nobody listens on now.
- */
+/** Finds ranges of unused UDP ports on the loopback interface. */
 public final class LoopbackPorts {
     private static final int FIRST = 20_000;
     private static final int COUNT = 12_000;
@@ -16,10 +14,8 @@ public final class LoopbackPorts {
     }
 
     /**
-     * Looks for a row; different processes begin to look at different places.
-     *
-     * @param count ports, one behind the other.
-     * @return the first of them.
+     * Returns the first of {@code count} consecutive ports that are currently free. The search starts at a pseudo-random position, so that concurrent
+     * processes rarely collide.
      */
     public static int free(final int count) {
         final int rows = COUNT / count;

@@ -14,10 +14,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * In a member's process: what its media driver sends through, where {@link Links} says which packets never arrive. A packet to another member is lost
- * here; so is what that member sends back about the stream (status, requests to send again), by the link of the other direction.
+ * Supplies Aeron send endpoints that drop packets as configured by {@link Links}. Data sent to another member is dropped at the rate of the outgoing
+ * link. That member's status messages and NAKs are dropped at the rate of the reverse link.
  *
- * <p>Made by the driver by its name; used by the driver's threads.
+ * <p>A member's media driver instantiates this class by name and calls it from the driver's threads.
  */
 public final class LossyEndpoint implements SendChannelEndpointSupplier {
     private final int member;
@@ -26,7 +26,7 @@ public final class LossyEndpoint implements SendChannelEndpointSupplier {
     private final MappedByteBuffer loss;
     private final AtomicLong lostCount = new AtomicLong();
 
-    /** Called by the driver of a process that {@link Links#flags} was told to. */
+    /** Reads the system properties set by {@link Links#flags}. Called by the media driver through reflection. */
     public LossyEndpoint() {
         this(
             Integer.getInteger(Links.MEMBER),
@@ -49,7 +49,7 @@ public final class LossyEndpoint implements SendChannelEndpointSupplier {
         return new DebugSendChannelEndpoint(channel, status, context, generator(member, other), generator(other, member));
     }
 
-    /** A link to oneself, and one to a client, loses nothing. */
+    /** Returns the loss generator for one link. Traffic to the member itself or to a client has {@code from == to} and is never dropped. */
     private LossGenerator generator(final int from, final int to) {
         final int at = from * members + to;
         final SplittableRandom random = new SplittableRandom(31L * at + ProcessHandle.current().pid());

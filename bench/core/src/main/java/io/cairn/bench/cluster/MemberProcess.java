@@ -14,13 +14,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A member in a process of its own: {@code cairn node} with the class path and the flags of this JVM. Only this process is ever signalled, by its
- * handle. One thread.
+ * A member that runs as a {@code cairn node} child process, with this JVM's class path and module flags. Signals are sent only to that child. Not
+ * thread-safe.
  */
 public final class MemberProcess implements AutoCloseable {
     private static final String MAIN = "io.cairn.engine.cli.CairnCli";
     private static final String READY = "READY ";
-    /** As {@code engine/bin/cairn node} gives them: what is measured is what an operator runs. */
+    /** The JVM flags of {@code engine/bin/cairn node}, so that benchmarks measure what operators run. */
     public static final List<String> NODE_FLAGS = List.of(
         "-XX:+UseSerialGC", "-Xmn16m", "-XX:+PerfDisableSharedMem", "-XX:+UnlockDiagnosticVMOptions", "-XX:GuaranteedSafepointInterval=300000",
         "-XX:PerMethodTrapLimit=0", "-XX:PerBytecodeTrapLimit=0", "-XX:-UseTypeSpeculation", "-XX:InlineSmallCode=1000",
@@ -39,11 +39,11 @@ public final class MemberProcess implements AutoCloseable {
     private boolean isPaused;
 
     /**
-     * A member that is not started yet.
+     * Prepares a member that bootstraps the cluster, without starting its process.
      *
-     * @param members   all of them, as {@code node --members} takes them.
-     * @param directory gets the member's data and what it prints.
-     * @param jvmFlags  besides those that Cairn needs.
+     * @param members all members, in the format of {@code node --members}.
+     * @param directory parent of the member's data directory and output files.
+     * @param jvmFlags JVM flags in addition to the module flags that Cairn requires.
      */
     public MemberProcess(final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags) {
         this(id, members, directory, arguments, jvmFlags, true);
@@ -64,32 +64,26 @@ public final class MemberProcess implements AutoCloseable {
     }
 
     /**
-     * A blank member that waits to be added to a cluster.
+     * Prepares an empty member that waits to be added to an existing cluster, without starting its process.
      *
-     * @param members   all of them, the new one included.
-     * @param directory gets the member's data and what it prints.
-     * @return not started yet.
+     * @param members all members, including the new one.
+     * @param directory parent of the member's data directory and output files.
      */
     static MemberProcess joining(final int id, final String members, final Path directory, final List<String> arguments) {
         return new MemberProcess(id, members, directory, arguments, NODE_FLAGS, false);
     }
 
-    /** Where a member has its data. */
     public static Path dataDirectory(final Path directory, final int id) {
         return directory.resolve("member-" + id);
     }
 
-    /**
-     * The command that runs a class in a new JVM with this one's class path and module flags.
-     *
-     * @return a new list, to which arguments can be added.
-     */
+    /** Returns a mutable command line that runs {@code mainClass} in a new JVM with this JVM's class path and module flags. */
     public static List<String> javaCommand(final List<String> jvmFlags, final String mainClass) {
         final List<String> words = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
             .filter(flag -> flag.startsWith("--add-") || flag.startsWith("--enable-") || flag.startsWith("--sun-misc-")).forEach(words::add);
         words.add("-Dslf4j.internal.verbosity=ERROR");
-        // The child inherits these variables, and Java refuses two collectors.
+        // The child inherits these variables. If they select a collector, omit ours, because the JVM refuses to start with two.
         final boolean isCollectorChosen = Stream.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS").map(System::getenv)
             .anyMatch(options -> options != null && COLLECTOR.matcher(options).find());
         jvmFlags.stream().filter(flag -> !isCollectorChosen || !COLLECTOR.matcher(flag).matches()).forEach(words::add);
@@ -98,10 +92,9 @@ public final class MemberProcess implements AutoCloseable {
     }
 
     /**
-     * Starts another command of {@code cairn}.
+     * Starts the {@code cairn} tool with the given arguments. Its standard error is discarded.
      *
-     * @return the process; its standard error is lost.
-     * @throws IOException when it cannot be started.
+     * @throws IOException if the process cannot be started.
      */
     public static Process tool(final List<String> arguments) throws IOException {
         final List<String> words = javaCommand(List.of("-XX:TieredStopAtLevel=1"), MAIN);
@@ -109,12 +102,11 @@ public final class MemberProcess implements AutoCloseable {
         return new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     }
 
-    /** The number of the member. */
     public int id() {
         return id;
     }
 
-    /** Starts the process; a member that ran before comes back on its directory. */
+    /** Starts the process. A restarted member reuses its data directory. */
     public void start() {
         try {
             outBefore = Files.exists(out) ? Files.size(out) : 0;
@@ -126,7 +118,7 @@ public final class MemberProcess implements AutoCloseable {
         }
     }
 
-    /** Waits until the member takes clients. */
+    /** Waits until the member accepts clients. Throws if the process exits or the timeout elapses first. */
     public void awaitReady(final long timeoutNs) {
         final long deadlineNs = System.nanoTime() + timeoutNs;
         while (!isReady()) {
@@ -151,11 +143,7 @@ public final class MemberProcess implements AutoCloseable {
         }
     }
 
-    /**
-     * What the process said last.
-     *
-     * @return the last lines of standard error, on one line.
-     */
+    /** Returns the last lines of the process's standard error, joined into one line. */
     public String tail() {
         try {
             final List<String> lines = Files.readAllLines(err, StandardCharsets.UTF_8);
@@ -165,42 +153,33 @@ public final class MemberProcess implements AutoCloseable {
         }
     }
 
-    /**
-     * Whether the process is there, paused or not.
-     *
-     * @return true until it has ended.
-     */
+    /** Returns true if the process has started and not exited, even if it is paused. */
     public boolean isAlive() {
         return process != null && process.isAlive();
     }
 
-    /**
-     * Whether it was stopped and not continued.
-     *
-     * @return true between {@link #pause} and {@link #resume}.
-     */
+    /** Returns true between {@link #pause} and {@link #resume}, provided that the process is alive. */
     public boolean isPaused() {
         return isPaused && isAlive();
     }
 
-    /** How it ended. */
     public int exitCode() {
         return process.exitValue();
     }
 
-    /** SIGKILL, at once, whatever state it is in; returns when the process is gone. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() {
         process.toHandle().destroyForcibly();
         awaitEnd();
     }
 
-    /** SIGTERM; returns when the process is gone. */
+    /** Sends SIGTERM and waits for the process to exit. */
     public void terminate() {
         beginToEnd();
         awaitEnd();
     }
 
-    /** SIGTERM; returns at once, so that whoever drives a load goes on with it until {@link #isAlive()} says no. */
+    /** Sends SIGTERM without waiting, so that the caller can keep generating load while it polls {@link #isAlive()}. */
     public void beginToEnd() {
         process.toHandle().destroy();
     }
@@ -216,13 +195,13 @@ public final class MemberProcess implements AutoCloseable {
         }
     }
 
-    /** SIGSTOP. */
+    /** Freezes the process with SIGSTOP. */
     public void pause() {
         signal("-STOP");
         isPaused = true;
     }
 
-    /** SIGCONT. */
+    /** Resumes the process with SIGCONT. */
     public void resume() {
         signal("-CONT");
         isPaused = false;

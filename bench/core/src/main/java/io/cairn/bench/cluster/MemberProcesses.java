@@ -8,9 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 
-/**
- * A cluster of processes over UDP on the loopback, founded and ready. One thread.
- */
+/** A bootstrapped cluster of member processes that communicate over loopback UDP. Not thread-safe. */
 public final class MemberProcesses implements AutoCloseable {
     private static final int PORTS = Links.PORTS;
 
@@ -47,11 +45,7 @@ public final class MemberProcesses implements AutoCloseable {
         return list.toString();
     }
 
-    /**
-     * Starts one more, blank, which belongs to nothing until it is added.
-     *
-     * @return where it is, HOST:PORT.
-     */
+    /** Starts an additional empty member, which waits to be added to the cluster, and returns its address as HOST:PORT. */
     public String startBlank() {
         final int id = addresses.size();
         addresses.add("127.0.0.1:" + LoopbackPorts.free(PORTS));
@@ -61,29 +55,23 @@ public final class MemberProcesses implements AutoCloseable {
         return addresses.get(id);
     }
 
-    /**
-     * Where members are.
-     *
-     * @return HOST:PORT by id.
-     */
+    /** Returns the members' addresses as HOST:PORT, indexed by member id. */
     public List<String> addresses() {
         return addresses;
     }
 
-    /** Where a member keeps its data. */
     public Path dataDirectory(final int id) {
         return MemberProcess.dataDirectory(directory, id);
     }
 
     /**
-     * Starts members.
+     * Starts the members and waits until all accept clients. A leader may not have been elected yet.
      *
-     * @param directory gets their data and what they print.
-     * @param arguments of {@code node} besides those that say who they are.
-     * @param jvmFlags  of each process; empty for those that the launcher gives a node.
-     * @param areLinksLossy whether the links between them can be cut.
-     * @param timeoutNs until all are ready.
-     * @return the cluster; a leader may not be there yet.
+     * @param directory parent of the members' data directories and output files.
+     * @param arguments extra arguments for {@code cairn node}.
+     * @param jvmFlags the JVM flags of each process, or an empty list for the launcher's defaults.
+     * @param areLinksLossy true to enable packet loss injection through {@link #links}.
+     * @param timeoutNs how long to wait for each member to become ready.
      */
     public static MemberProcesses start(
         final int count,
@@ -108,29 +96,17 @@ public final class MemberProcesses implements AutoCloseable {
         }
     }
 
-    /**
-     * The members by id.
-     *
-     * @return live.
-     */
+    /** Returns the members, indexed by id. The list is not a copy. */
     public List<MemberProcess> members() {
         return members;
     }
 
-    /**
-     * The links between them.
-     *
-     * @return obeyed only where they were started with links that can be cut.
-     */
+    /** Returns the packet loss controls, which take effect only if the cluster was started with {@code areLinksLossy}. */
     public Links links() {
         return links;
     }
 
-    /**
-     * Where clients find them.
-     *
-     * @return as {@code --cluster} takes it.
-     */
+    /** Returns the members' addresses in the format of {@code --cluster}. */
     public String endpoints() {
         return String.join(",", addresses);
     }

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Members in processes of their own, with the threads of their profile, and a client in this one that is driven by the generator's thread.
+ * A cluster whose members are separate processes with their profile's threading. The client is in this process and is driven by the generator thread.
  *
- * <p>Owned by the generator's thread. While nothing is measured, a background thread keeps the client's connection alive.
+ * <p>Owned by the generator thread. Between measurements, a background thread keeps the client's connection alive.
  */
 public final class ProcessCluster implements ClusterRig {
     private static final long READY_NS = TimeUnit.SECONDS.toNanos(60);
@@ -37,11 +37,10 @@ public final class ProcessCluster implements ClusterRig {
     }
 
     /**
-     * Starts members, waits until they take clients, connects.
+     * Starts the members, waits until they accept clients, and connects. The cluster is returned in idle mode; see {@link #rest}.
      *
-     * @param directory   gets a directory for each member.
-     * @param secretFile  holds the secret of the cluster; null for none.
-     * @return resting.
+     * @param directory parent of the members' data directories.
+     * @param secretFile the file with the cluster secret, or null for no authentication.
      */
     public static ProcessCluster launch(
         final Path directory, final EngineSettings settings, final int members, final int inFlightMax, final Path secretFile, final TlsOptions tls) {
@@ -64,11 +63,6 @@ public final class ProcessCluster implements ClusterRig {
         }
     }
 
-    /**
-     * The members.
-     *
-     * @return live.
-     */
     public MemberProcesses processes() {
         return processes;
     }

@@ -3,9 +3,7 @@ package io.cairn.bench.cluster;
 import io.cairn.bench.embedded.EmbeddedTarget;
 import io.cairn.bench.load.Target;
 
-/**
- * A client of a cluster as a target of load, which gives the members their turn whenever it is polled. Owned by the generator's thread.
- */
+/** A load target that sends to a cluster's client and runs the members' duty cycle on every poll. Owned by the generator thread. */
 public record RigTarget(ClusterRig rig, EmbeddedTarget target) implements Target {
     @Override
     public int submit(final int operation, final int key, final int slot) {

@@ -9,9 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * A file system of its own for a member's data, so small that it can be filled: a tmpfs, which takes the right to mount. One thread.
- */
+/** A small tmpfs for a member's data, used to inject disk-full faults. Requires permission to mount. Not thread-safe. */
 public final class SmallDisk implements AutoCloseable {
     private static final int BLOCK = 1 << 16;
 
@@ -24,10 +22,10 @@ public final class SmallDisk implements AutoCloseable {
     }
 
     /**
-     * Mounts it.
+     * Mounts an empty tmpfs of the given size.
      *
-     * @param directory to mount it on; made if missing, and empty afterwards.
-     * @throws IOException where this process may not mount, with the reason.
+     * @param directory the mount point, which is created if missing.
+     * @throws IOException if mounting fails, for example for lack of permission.
      */
     public static SmallDisk mount(final Path directory, final long bytes) throws IOException {
         Files.createDirectories(directory);
@@ -48,11 +46,7 @@ public final class SmallDisk implements AutoCloseable {
         }
     }
 
-    /**
-     * Takes what room there is, but for a rest.
-     *
-     * @param leaveBytes that stay free.
-     */
+    /** Grows a filler file until at most {@code leaveBytes} are free. */
     public void fill(final long leaveBytes) {
         final ByteBuffer block = ByteBuffer.allocate(BLOCK);
         try (FileChannel channel = FileChannel.open(filler, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -65,11 +59,11 @@ public final class SmallDisk implements AutoCloseable {
             if (!String.valueOf(ex.getMessage()).contains("No space left")) {
                 throw new UncheckedIOException(ex);
             }
-            // Somebody else took the last of it: it is full.
+            // The member used the remaining space first. The disk is full, as intended.
         }
     }
 
-    /** Gives the room back. */
+    /** Deletes the filler file. */
     public void free() {
         try {
             Files.deleteIfExists(filler);
@@ -78,7 +72,7 @@ public final class SmallDisk implements AutoCloseable {
         }
     }
 
-    /** Takes it away with all that is on it. */
+    /** Unmounts the file system, which discards its contents. */
     @Override
     public void close() {
         try {

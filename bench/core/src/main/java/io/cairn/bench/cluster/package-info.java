@@ -1,2 +1,2 @@
-/** Clusters as targets of load and of torture: members inside this process, driven by hand, and members in processes of their own. */
+/** Starts clusters for benchmarks and fault tests, with members either in this process in invoker mode or in separate processes. */
 package io.cairn.bench.cluster;
