@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws cumulative distributions as the paper's figure does: time on a logarithmic axis, upwards the share of the trials that were over by then.
- * Colours come from the page's style sheet.
+ * Draws cumulative distributions as SVG in the style of the Raft paper's figure 16: logarithmic time on the x axis, percentage of finished trials on
+ * the y axis. Colours come from the page's style sheet.
  */
 final class CumulativeChart {
     private static final int WIDTH = 1000;
@@ -19,7 +19,7 @@ final class CumulativeChart {
     private static final double NS_PER_MS = 1e6;
     private static final double MS_PER_S = 1e3;
 
-    /** A curve: pairs of percent and nanoseconds, both ascending, and the style classes that colour it. */
+    /** One curve: its CSS classes, and its points as ascending pairs of percent and nanoseconds. */
     record Curve(String styleClass, List<List<Number>> points) {
     }
 

@@ -15,16 +15,16 @@ import java.util.Queue;
 import java.util.Random;
 
 /**
- * Carries the messages of real engines that are driven by one thread, each for as long as the {@link Delays} say; those of one member to another
- * arrive in order. A vote takes the time of a disk as well, since others cannot tell a slow disk from a slow message.
+ * An in-memory transport between real engines that delays each message according to {@link Delays}. Messages between a pair of members stay in order.
+ * Vote responses are also delayed by the disk write time, because to the candidate a slow disk looks like a slow message.
  *
- * <p>Owner: the thread that drives the engines.
+ * <p>Used only by the thread that drives the engines.
  */
 final class DelayedNetwork {
     static final int MEMBERS = 5;
     private static final int LETTERS_MAX = 1_024;
     private static final int LETTER_BYTES_MAX = 1 << 20;
-    /** One entry a message, so that a member can be sent some of them and not the others. */
+    /** Limits each message to one log entry, so that a member can be sent only some of the entries. */
     private static final int RECORDS_BYTES_MAX = 64;
 
     private final Random random;
@@ -41,7 +41,7 @@ final class DelayedNetwork {
     private int watched = -1;
     private long ledTo;
 
-    /** A message on its way. */
+    /** A message in transit. */
     private record Letter(long atNs, long order, int type, int from, long term, byte[] bytes) {
     }
 
@@ -59,7 +59,7 @@ final class DelayedNetwork {
         delays = by;
     }
 
-    /** From now on a member is neither heard nor told anything; −1 for nobody. What is on its way from it arrives. */
+    /** Isolates a member by dropping all messages to and from it; -1 ends the isolation. Messages that it has already sent are still delivered. */
     void silence(final int id) {
         silent = id;
         if (id >= 0) {
@@ -67,7 +67,7 @@ final class DelayedNetwork {
         }
     }
 
-    /** Entries behind an index do not get to a member. */
+    /** Drops messages that would deliver entries after {@code lastIndex} to the member. */
     void reach(final int id, final long lastIndex) {
         reachesIndex[id] = lastIndex;
     }
@@ -76,19 +76,19 @@ final class DelayedNetwork {
         Arrays.fill(reachesIndex, Long.MAX_VALUE);
     }
 
-    /** Forgets whom a leader has spoken to. */
+    /** Starts tracking the AppendEntries messages of the given leader, and clears earlier tracking. */
     void watch(final int leader) {
         watched = leader;
         ledTo = 0;
         Arrays.fill(saidIndex, 0);
     }
 
-    /** @return mask of the members that the leader watched has spoken to since. */
+    /** Returns a bit mask of the members to which the watched leader has sent AppendEntries since {@link #watch}. */
     long ledTo() {
         return ledTo;
     }
 
-    /** @return whether it has sent everybody its log up to an index, wherever that arrived. */
+    /** Returns true if the watched leader has sent its log up to {@code index} to every follower, counting dropped messages too. */
     boolean hasSaid(final long index) {
         for (int to = 0; to < MEMBERS; to++) {
             if (to != watched && saidIndex[to] < index) {
@@ -98,7 +98,7 @@ final class DelayedNetwork {
         return true;
     }
 
-    /** @return the leader that all members have heard which can hear it, or −1. */
+    /** Returns the latest leader if all other members, except an isolated one, have received its AppendEntries. Otherwise returns -1. */
     int leaderHeard() {
         final long others = (1L << MEMBERS) - 1 & ~(heardFrom < 0 ? 0 : 1L << heardFrom) & ~(silent < 0 ? 0 : 1L << silent);
         return heardFrom >= 0 && heardFrom != silent && others == (others & heardBy) ? heardFrom : -1;
@@ -132,7 +132,7 @@ final class DelayedNetwork {
         return true;
     }
 
-    /** One member's end. */
+    /** The transport endpoint of one member. */
     private final class Line implements Transport {
         private final int self;
         private final MessageCodec codec;

@@ -3,27 +3,27 @@ package io.cairn.bench.election;
 import java.util.Random;
 
 /**
- * What an election waits for. Each delay is drawn anew, a quarter more or less.
+ * The network and disk delays of an election. Each actual delay is drawn at random within 25 % of the given value.
  *
- * <p>Where the time passes matters as much as how long it is. Everybody who stores a vote does so at the same time, the candidate too. On a slow
- * network members whose timers run out before they are asked stand as well, and without PreVote the votes of such a term are split.
+ * <p>Where the delay occurs matters as much as its length. Disk delays overlap, because the candidate and the voters persist their votes
+ * concurrently. On a slow network, members time out and campaign before a vote request reaches them, which splits the vote unless PreVote is on.
  *
- * @param networkNs one way, for every message.
- * @param storeNs   until a promise or an entry is on the disk of a member.
+ * @param networkNs one-way delay of every message.
+ * @param storeNs time for a member to persist its hard state or a log entry.
  */
 public record Delays(long networkNs, long storeNs) {
     private static final double SPREAD = 0.25;
     private static final long LAN_ROUND_TRIP_NS = 500_000;
     /**
-     * Of the servers that the paper measured (LogCabin), one after the other, from a timeout to the new leader's first heartbeat: the candidate's own
-     * vote; a voter's new term, and its vote; the new leader's first entry, and where its log ends.
+     * Sequential disk writes that the paper's servers (LogCabin) made between an election timeout and the first heartbeat: the candidate's vote, a
+     * voter's term, that voter's vote, the new leader's first entry, and the leader's log end position.
      */
     private static final int PAPER_WRITES = 5;
 
     /**
-     * At the disks, in a local network: a candidate asks, and everybody stores a vote.
+     * Returns delays for a LAN in which most of the broadcast time is spent persisting votes.
      *
-     * @param broadcastNs until a candidate has the votes.
+     * @param broadcastNs time until a candidate has collected the votes.
      */
     public static Delays onDisk(final long broadcastNs) {
         final long roundTripNs = Math.min(LAN_ROUND_TRIP_NS, broadcastNs / 2);
@@ -31,10 +31,10 @@ public record Delays(long networkNs, long storeNs) {
     }
 
     /**
-     * At disks as fast as those where the paper measured, in a local network. Its servers wrote five times in an election. Members that write less
-     * often wait less often.
+     * Returns delays for a LAN with disks as fast as those in the Raft paper. The paper's servers made five sequential writes per election, so
+     * members that write less often finish sooner.
      *
-     * @param electionNs what an election took there, from a timeout to the first heartbeat, when the first candidate won.
+     * @param electionNs the paper's time from an election timeout to the first heartbeat, if the first candidate won.
      */
     public static Delays onThePapersDisks(final long electionNs) {
         final long roundTripNs = Math.min(LAN_ROUND_TRIP_NS, electionNs / 2);
@@ -42,15 +42,15 @@ public record Delays(long networkNs, long storeNs) {
     }
 
     /**
-     * On the way, between members far from each other; nobody waits for a disk.
+     * Returns delays for distant members: the broadcast time is spent entirely in the network, and disk writes are instant.
      *
-     * @param broadcastNs until a candidate has the votes.
+     * @param broadcastNs time until a candidate has collected the votes.
      */
     public static Delays onTheWay(final long broadcastNs) {
         return new Delays(broadcastNs / 2, 0);
     }
 
-    /** One of many that are about as long. */
+    /** Returns a uniformly random delay within 25 % of {@code aboutNs}. */
     static long draw(final long aboutNs, final Random random) {
         return (long) (aboutNs * (1 - SPREAD + 2 * SPREAD * random.nextDouble()));
     }

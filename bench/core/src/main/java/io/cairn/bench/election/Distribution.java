@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How long something took in each of many trials. A trial that was cut off counts as long as it was watched: figures at that limit are lower bounds,
+ * The distribution of durations over many trials. A trial that timed out counts with the time limit, so percentiles at the limit are lower bounds,
  * and so is the mean.
  */
 public final class Distribution {
-    /** Names of the {@link #figures}. */
+    /** Labels of the values that {@link #figures} returns. */
     public static final List<String> NAMES = List.of("median", "mean", "p99", "max");
 
     private static final int POINTS_MAX = 200;
@@ -20,10 +20,10 @@ public final class Distribution {
     private final long limitNs;
 
     /**
-     * Of some trials.
+     * Creates the distribution.
      *
-     * @param valuesNs of each trial, in any order; at least one.
-     * @param limitNs  after which a trial was cut off.
+     * @param valuesNs the duration of each trial, in any order. Must not be empty.
+     * @param limitNs the time limit of a trial.
      */
     public Distribution(final long[] valuesNs, final long limitNs) {
         if (valuesNs.length == 0) {
@@ -33,30 +33,22 @@ public final class Distribution {
         this.limitNs = limitNs;
     }
 
-    /**
-     * Number of trials.
-     *
-     * @return above zero.
-     */
+    /** Returns the number of trials, which is at least 1. */
     public int count() {
         return sortedNs.length;
     }
 
-    /** Trials that took longer than anybody watched. */
+    /** Returns the number of trials that reached the time limit. */
     public int cutOff() {
         return (int) Arrays.stream(sortedNs).filter(this::isLimit).count();
     }
 
-    /** Whether a figure is only known to be at least so much. */
+    /** Returns true if the value reaches the time limit and is therefore only a lower bound. */
     public boolean isLimit(final double valueNs) {
         return valueNs >= limitNs;
     }
 
-    /**
-     * The time within which a share of the trials was over.
-     *
-     * @param percent 0 for the shortest trial, 100 for the longest.
-     */
+    /** Returns the duration at a percentile: 0 gives the shortest trial and 100 the longest. */
     public long percentileNs(final double percent) {
         final int rank = (int) Math.ceil(percent / 100 * sortedNs.length);
         return sortedNs[Math.max(0, Math.min(sortedNs.length, rank) - 1)];
@@ -66,20 +58,12 @@ public final class Distribution {
         return Arrays.stream(sortedNs).average().orElseThrow();
     }
 
-    /**
-     * What tables show, in the order of {@link #NAMES}.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns median, mean, p99 and maximum in nanoseconds, in the order of {@link #NAMES}. */
     public List<Double> figures() {
         return List.of((double) percentileNs(50), meanNs(), (double) percentileNs(99), (double) percentileNs(100));
     }
 
-    /**
-     * The cumulative distribution, without the trials that were cut off.
-     *
-     * @return pairs of percent and nanoseconds, both ascending.
-     */
+    /** Returns the cumulative distribution as ascending pairs of percent and nanoseconds, omitting trials that timed out. */
     public List<List<Number>> curve() {
         final List<List<Number>> points = new ArrayList<>();
         final int known = sortedNs.length - cutOff();
@@ -91,7 +75,6 @@ public final class Distribution {
         return points;
     }
 
-    /** As in a document. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         for (int i = 0; i < NAMES.size(); i++) {

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The experiment as a page that needs no network and no script: the cumulative distributions in the two panels of the paper's figure, each curve
- * beside the paper's own, and the tables.
+ * Renders the election experiment as a self-contained HTML page without scripts. It shows the two panels of the Raft paper's figure 16, with each
+ * measured curve next to the paper's, followed by tables.
  */
 public final class ElectionPage {
     private final List<ElectionSeries> series;

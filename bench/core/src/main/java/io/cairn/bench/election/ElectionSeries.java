@@ -5,14 +5,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Trials alike, and what came of them.
+ * The results of all election trials with one configuration.
  *
- * @param isEngine   on real engines; otherwise on virtual time.
- * @param leaderless from the death of a leader until all others have heard another.
- * @param silent     from the death of a leader until a write of a client is acknowledged; null on virtual time, where there is none.
+ * @param isEngine true for real engines, false for the simulation on virtual time.
+ * @param leaderless time from the leader's crash until all survivors have heard from a new leader.
+ * @param silent time from the leader's crash until a client's write is acknowledged; null on virtual time, which has no client.
  */
 public record ElectionSeries(TimeoutRange range, boolean isPreVote, boolean isEngine, Distribution leaderless, Distribution silent) {
-    /** As in a document. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("timeoutMs", range.label());

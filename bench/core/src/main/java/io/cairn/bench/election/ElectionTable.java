@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
-/**
- * The series as a table for a terminal, the paper's figures beside them. Milliseconds.
- */
+/** Renders election results as a text table in milliseconds, next to the Raft paper's results. */
 public final class ElectionTable {
     private static final int WIDTH = 9;
     private static final double NS_PER_MS = 1e6;
@@ -17,10 +15,9 @@ public final class ElectionTable {
     }
 
     /**
-     * Renders series of one kind.
+     * Returns the table, with each line terminated by a line feed.
      *
-     * @param series at least one; either all on virtual time or all on engines.
-     * @return lines, each ended by a line feed.
+     * @param series one or more series, either all on virtual time or all on real engines.
      */
     public static String render(final List<ElectionSeries> series) {
         final boolean isEngine = series.get(0).isEngine();
@@ -45,7 +42,7 @@ public final class ElectionTable {
         out.append('\n');
     }
 
-    /** The time without a leader, the paper's, and the time without a write if that was measured. */
+    /** Returns a row's cells: the measured time without a leader, the paper's time, and the time without writes if it was measured. */
     static List<String> cells(final ElectionSeries one) {
         final List<String> cells = new ArrayList<>(cells(one.leaderless().figures(), one.leaderless()));
         cells.addAll(cells(one.range().paperFigures(), null));
@@ -60,11 +57,10 @@ public final class ElectionTable {
     }
 
     /**
-     * One figure.
+     * Formats a duration in milliseconds, prefixed with {@code >} if it is a lower bound.
      *
-     * @param of     what it belongs to, or null for the paper's.
-     * @param isMean a mean is a lower bound where any trial was cut off.
-     * @return milliseconds, with {@code >} in front of a lower bound.
+     * @param of the distribution that the value comes from, or null for a value from the paper.
+     * @param isMean true for a mean, which is a lower bound if any trial timed out.
      */
     static String figure(final double nanos, final Distribution of, final boolean isMean) {
         final double ms = nanos / NS_PER_MS;

@@ -13,9 +13,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
- * The experiment on five real engines with real files, all driven by the caller's thread: they share a core without waiting for each other's time
- * slices, and only messages are late. A leader dies by standing still, unheard, which is all that others notice of a death; after the trial it goes
- * on and has caught up before the next one.
+ * Runs the election experiment on five real engines with real files. The calling thread drives all of them, so OS scheduling adds no delay beyond the
+ * simulated message delays.
+ *
+ * <p>A crash is simulated by isolating the leader and no longer driving it, which its peers cannot distinguish from a real crash. After the trial,
+ * the old leader resumes and catches up.
  */
 public final class EngineElections implements AutoCloseable {
     private static final int MEMBERS = DelayedNetwork.MEMBERS;
@@ -46,10 +48,10 @@ public final class EngineElections implements AutoCloseable {
     }
 
     /**
-     * Launches the members.
+     * Starts the five members.
      *
-     * @param directory gets a directory for each.
-     * @param limitNs   after which a trial is cut off.
+     * @param directory parent of the members' data directories.
+     * @param limitNs the time limit of a trial.
      */
     public static EngineElections launch(
         final Path directory, final TimeoutRange range, final boolean isPreVote, final Delays delays, final long limitNs, final long seed) {
@@ -90,11 +92,10 @@ public final class EngineElections implements AutoCloseable {
     }
 
     /**
-     * Kills leaders.
+     * Crashes one leader per trial and returns the times until a new leader was known and until a write was acknowledged.
      *
-     * @param trials   above zero.
-     * @param progress is told how many are over.
-     * @return the time until all others had heard another leader, and until a write was acknowledged.
+     * @param trials the number of trials, at least 1.
+     * @param progress receives the number of finished trials.
      */
     public ElectionSeries run(final int trials, final IntConsumer progress) {
         final long[] leaderlessNs = new long[trials];
@@ -113,7 +114,7 @@ public final class EngineElections implements AutoCloseable {
         return new ElectionSeries(range, isPreVote, true, new Distribution(leaderlessNs, limitNs), new Distribution(silentNs, limitNs));
     }
 
-    /** One turn of everybody. */
+    /** Runs one duty cycle of every live engine and of the writer. */
     private void drive(final boolean isWriting) {
         int work = 0;
         for (int id = 0; id < MEMBERS; id++) {
@@ -152,7 +153,7 @@ public final class EngineElections implements AutoCloseable {
         return -1;
     }
 
-    /** Everybody has the same log, and has heard so. */
+    /** Returns true if there is a leader and every member has appended and committed the leader's entire log. */
     private boolean isCalm() {
         final int leader = leader();
         if (leader < 0) {
@@ -167,7 +168,7 @@ public final class EngineElections implements AutoCloseable {
         return true;
     }
 
-    /** Nobody writes, and a heartbeat has just gone to everybody. @return who sent it. */
+    /** Pauses writes, waits until a stable leader has just sent a heartbeat to all followers, and returns that leader's id. */
     private int awaitHeartbeat() {
         final long deadlineNs = System.nanoTime() + PATIENCE_NS;
         while (true) {
@@ -193,7 +194,10 @@ public final class EngineElections implements AutoCloseable {
         }
     }
 
-    /** A few entries more, of which each survivor gets one less than the next, are the last that is heard of the leader. @return when it dies. */
+    /**
+     * Makes the leader send a few last entries, so that each follower ends up with a different log length, and then isolates it. Returns the nominal
+     * crash time, a random moment within the heartbeat interval.
+     */
     private long kill(final int leader) {
         final long heartbeatNs = System.nanoTime();
         final long last = engines[leader].appendedIndex();

@@ -4,10 +4,10 @@ import io.cairn.engine.raft.EntryTerms;
 import io.cairn.engine.raft.Message;
 
 /**
- * A message on its way on virtual time, with the terms of the entries it brings.
+ * A message in transit in the simulation on virtual time.
  *
- * @param message a copy of what a core filled in.
- * @param terms   of its entries; none for anything but an AppendEntries.
+ * @param message a copy of the message that the sender's Raft core produced.
+ * @param terms the terms of the entries that the message carries; empty except for AppendEntries.
  */
 record Packet(Message message, long... terms) implements EntryTerms {
     @Override

@@ -10,9 +10,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A client that writes one value after the other and, where a member refuses or is gone, asks the next one.
+ * A client that writes one value at a time, and moves to the next member if the current one rejects the write or has crashed.
  *
- * <p>Owner: the thread that drives the engines.
+ * <p>Used only by the thread that drives the engines.
  */
 final class SteadyWriter implements AutoCloseable {
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(500);
@@ -36,7 +36,7 @@ final class SteadyWriter implements AutoCloseable {
         }
     }
 
-    /** A member is gone, and with it what it was asked; −1 when it is back. */
+    /** Marks a member as crashed and abandons any write pending on it. Pass -1 after the member has recovered. */
     void gone(final int id) {
         gone = id;
         if (member == gone) {
@@ -44,7 +44,7 @@ final class SteadyWriter implements AutoCloseable {
         }
     }
 
-    /** Values that are written whatever becomes of them. */
+    /** Submits {@code count} writes to a member and ignores their outcome. */
     void write(final int id, final int count) {
         for (int i = 0; i < count; i++) {
             put(id);
@@ -95,12 +95,12 @@ final class SteadyWriter implements AutoCloseable {
         return pending == NOTHING;
     }
 
-    /** @return values that were acknowledged. */
+    /** Returns the number of acknowledged writes. */
     long acknowledged() {
         return acknowledged;
     }
 
-    /** @return when the last of them was. */
+    /** Returns the {@code nanoTime} of the last acknowledgement, or 0 if there was none. */
     long acknowledgedNs() {
         return acknowledgedNs;
     }

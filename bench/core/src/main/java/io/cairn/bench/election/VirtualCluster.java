@@ -10,12 +10,12 @@ import java.util.PriorityQueue;
 import java.util.Random;
 
 /**
- * Five members, their disks and the network between them on virtual time, in one thread. Nothing is lost but what is to be, and messages of one
- * member to another arrive in order. The same seed gives the same course of events.
+ * A single-threaded, deterministic simulation of five members, their disks and their network on virtual time. Messages are dropped only when a trial
+ * asks for it, and messages between a pair of members stay in order.
  */
 final class VirtualCluster {
     static final int MEMBERS = 5;
-    /** How often a member looks at its clock, once its election timer may be over; each at moments of its own. */
+    /** Interval between a member's ticks once its election timer could have expired. Each member ticks at its own random offset. */
     private static final long LOOK_NS = 100_000;
     private static final int IN_FLIGHT_MAX = 16;
     private static final long IN_FLIGHT_BYTES_MAX = 1_000;
@@ -32,7 +32,7 @@ final class VirtualCluster {
     private long heardTerm;
     private long heardBy;
 
-    /** Something that befalls a member. */
+    /** A scheduled message delivery or disk completion for one member. */
     private record Event(long atNs, long order, VirtualMember member, Runnable what) {
     }
 
@@ -100,12 +100,12 @@ final class VirtualCluster {
         });
     }
 
-    /** Everything is immediate until this is said. */
+    /** Sets the network and disk delays, which are zero until this is called. */
     void delay(final Delays by) {
         delays = by;
     }
 
-    /** What is sent from now on is not lost. */
+    /** Stops dropping log entries for all members. */
     void reachEverybody() {
         for (final VirtualMember member : members) {
             member.reachesIndex = Long.MAX_VALUE;
@@ -113,9 +113,9 @@ final class VirtualCluster {
     }
 
     /**
-     * Until the next member looks at its clock, or something befell a leader.
+     * Advances virtual time until the next member ticks or a leader handles an event.
      *
-     * @return mask of the members that it sent a leader's message to then.
+     * @return a bit mask of the members to which the tick sent AppendEntries, or 0 if there was no tick.
      */
     long step() {
         int next = 0;
@@ -150,7 +150,7 @@ final class VirtualCluster {
         return ledTo;
     }
 
-    /** @return the member that leads and that all others which are there have heard, or null. */
+    /** Returns the current leader if all other running members have received its AppendEntries, and otherwise null. */
     VirtualMember leader() {
         long others = 0;
         VirtualMember leader = null;

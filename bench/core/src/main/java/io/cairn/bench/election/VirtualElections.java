@@ -4,9 +4,9 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The experiment on virtual time: each trial is a cluster of its own, whose leader dies within its heartbeat interval after a heartbeat to everybody.
- * What was logged last reached the survivors unequally, so that two of the four cannot win. No thread, clock or file: the same seed gives the same
- * figures.
+ * Runs the election experiment on virtual time. Each trial creates a new cluster whose leader crashes within one heartbeat interval after a
+ * heartbeat. The survivors' logs differ in length, so two of the four cannot win. It uses no threads, clocks or files, so the same seed gives the
+ * same results.
  */
 public final class VirtualElections {
     private static final int ATTEMPTS_MAX = 1_000;
@@ -18,11 +18,7 @@ public final class VirtualElections {
     private final Delays delays;
     private final long limitNs;
 
-    /**
-     * A series of trials alike.
-     *
-     * @param limitNs after which a trial is cut off.
-     */
+    /** Configures a series of trials, each with the time limit {@code limitNs}. */
     public VirtualElections(final TimeoutRange range, final boolean isPreVote, final Delays delays, final long limitNs) {
         this.range = range;
         this.isPreVote = isPreVote;
@@ -30,12 +26,7 @@ public final class VirtualElections {
         this.limitNs = limitNs;
     }
 
-    /**
-     * Kills leaders.
-     *
-     * @param trials above zero.
-     * @return from the death of a leader until all others have heard another.
-     */
+    /** Runs one or more trials and returns the times from the leader's crash until all survivors have heard from a new leader. */
     public Distribution run(final int trials, final long seed) {
         final Random seeds = new Random(seed);
         final long[] leaderlessNs = new long[trials];
@@ -56,7 +47,7 @@ public final class VirtualElections {
         throw new IllegalStateException("with timeouts of " + range.label() + " ms and these delays no leader stays: a shorter broadcast is needed");
     }
 
-    /** @return a leader whose first entry everybody has, or null. */
+    /** Bootstraps the cluster and returns the leader once every member has committed its first entry, or null on timeout. */
     private static VirtualMember found(final VirtualCluster cluster) {
         cluster.member(0).core.onElectionTimeout();
         while (cluster.nowNs() < FOUNDING_NS_MAX) {
@@ -78,7 +69,7 @@ public final class VirtualElections {
         return leader.core.lastIndex() > 0;
     }
 
-    /** Heartbeats only, and one that goes to everybody at last. @return false when there is another leader before it. */
+    /** Runs a few heartbeat intervals and stops just after a heartbeat to all followers. Returns false if leadership changes meanwhile. */
     private boolean awaitHeartbeat(final VirtualCluster cluster, final VirtualMember leader) {
         final long others = (1L << VirtualCluster.MEMBERS) - 1 & ~(1L << leader.id);
         cluster.delay(delays);
@@ -93,7 +84,7 @@ public final class VirtualElections {
         return true;
     }
 
-    /** With the heartbeat go a few entries, and each survivor gets one less of them than the next. Then the leader has nothing more to say. */
+    /** Makes the leader send a few last entries, so that each follower ends up with a different log length, and then stops it. */
     private static void lastWords(final VirtualCluster cluster, final VirtualMember leader) {
         long reaches = leader.core.lastIndex();
         for (int id = 0; id < VirtualCluster.MEMBERS; id++) {
@@ -106,7 +97,7 @@ public final class VirtualElections {
         leader.isRunning = false;
     }
 
-    /** From a moment within the heartbeat interval on. */
+    /** Crashes the leader and returns the time until a new one is known, counted from a random moment within the heartbeat interval. */
     private long kill(final VirtualCluster cluster, final VirtualMember leader) {
         lastWords(cluster, leader);
         cluster.reachEverybody();

@@ -12,8 +12,8 @@ import java.util.Arrays;
 import java.util.Queue;
 
 /**
- * One member on virtual time: the protocol core as it runs in production, and an owner that does what it asks for. The log is the terms of its
- * entries, since nothing else of them counts in an election. A disk takes its time; {@link VirtualCluster} says when it is done.
+ * A simulated member that drives the production Raft core on virtual time. Its log stores only the entries' terms, which are all that an election
+ * depends on. Disk operations complete after a delay scheduled by {@link VirtualCluster}.
  */
 final class VirtualMember implements RaftLog {
     private static final int ENTRIES_MAX = 4_096;
@@ -21,7 +21,7 @@ final class VirtualMember implements RaftLog {
     final int id;
     final RaftCore core;
     boolean isRunning = true;
-    /** The network loses what is sent to this member of entries behind this one. */
+    /** The network drops messages that would deliver entries after this index to this member. */
     long reachesIndex = Long.MAX_VALUE;
     private final VirtualCluster cluster;
     private final Membership membership;
@@ -80,7 +80,7 @@ final class VirtualMember implements RaftLog {
         terms[last] = term;
     }
 
-    /** Log an entry as leader. */
+    /** Appends an entry as leader and starts its fsync. */
     void propose() {
         append(core.term());
         core.log().onAppended(last);
@@ -93,7 +93,7 @@ final class VirtualMember implements RaftLog {
         }
     }
 
-    /** @return false when it is to be offered again. */
+    /** Passes a message to the Raft core. Returns false if the message must be retried later. */
     private boolean isTaken(final Packet packet) {
         final int outcome = core.onMessage(packet.message(), packet);
         if (outcome == Outcome.APPEND) {
@@ -115,19 +115,19 @@ final class VirtualMember implements RaftLog {
         }
     }
 
-    /** A disk has stored a promise. */
+    /** Called when the hard state (term and vote) has been persisted. */
     void onStored() {
         isStoring = false;
         core.onPromiseStored(core.term(), core.vote());
         takeWaiting();
     }
 
-    /** A disk has forced the log. */
+    /** Called when an fsync of the log up to {@code index} has completed. */
     void onForced(final long index, final int ofGeneration) {
         core.log().onDurable(index, ofGeneration);
     }
 
-    /** The end of the log is gone. */
+    /** Called when the truncation of the log's tail has completed. */
     void onCut() {
         isCutting = false;
         generation++;
@@ -136,12 +136,14 @@ final class VirtualMember implements RaftLog {
         takeWaiting();
     }
 
-    /** When it stood for election last: its timer began anew then, and is not over before the shortest timeout has passed. */
+    /** Returns when this member last campaigned. Its election timer restarted then, and cannot expire before the minimum timeout has passed. */
     long stoodNs() {
         return stoodNs;
     }
 
-    /** Does what the core asks for by now. @return mask of the members that a message of a leader was sent to. */
+    /**
+     * Starts the disk writes and sends the messages that the Raft core has pending. Returns a bit mask of the members that were sent AppendEntries.
+     */
     long act() {
         if (core.isPromisePending() && !isStoring) {
             isStoring = true;
