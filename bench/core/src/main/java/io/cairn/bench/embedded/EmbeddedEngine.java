@@ -16,13 +16,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** An engine on a real directory, opened for a benchmark. Owned by the thread that drives the load. */
+/** An engine opened on a real directory for a benchmark. Owned by the generator thread. */
 public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoCloseable {
-    /**
-     * Opens an engine, and waits until it has applied its log.
-     *
-     * @param settings what differs from the profile.
-     */
+    /** Opens an engine, waits until it has replayed its log, and records how long that took. */
     public static EmbeddedEngine open(final Path directory, final EngineSettings settings) {
         final EngineContext context = settings.context(directory);
         final long startNs = System.nanoTime();
@@ -31,11 +27,9 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
     }
 
     /**
-     * Restores a backup and opens it.
+     * Restores a backup, opens it and returns its {@link #digest}.
      *
-     * @param directory new, for log and snapshots too.
-     * @param settings  what differs from the profile.
-     * @return as {@link #digest}.
+     * @param directory a new directory for the restored store, including its log and snapshots.
      */
     public static long digestOfBackup(final Path backup, final Path directory, final EngineSettings settings) {
         final Supplier<EngineContext> apart = () -> settings.context(directory).set(ConfigKeys.WAL_DIR, "").set(ConfigKeys.SNAPSHOT_DIR, "");
@@ -46,55 +40,43 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
     }
 
     /**
-     * A target of its own client.
+     * Creates a load target with its own client. Close the target before the engine.
      *
-     * @param keys      number of keys loaded or to be loaded.
-     * @param batchSize puts in one command.
-     * @return the target; close it before the engine.
+     * @param keys the number of keys that are or will be loaded.
+     * @param batchSize the number of puts per command.
      */
     public EmbeddedTarget newTarget(final KeyBytes bytes, final int keys, final int batchSize) {
         return new EmbeddedTarget(engine.newClient(), bytes, keys, inFlightMax(), batchSize);
     }
 
-    /** Commands of one client that may be in flight. */
+    /** Returns the maximum number of commands that one client may have in flight. */
     public int inFlightMax() {
         return (int) configuration().integer(ConfigKeys.CLIENT_INFLIGHT_MAX);
     }
 
     /**
-     * Starts a snapshot in the background, and copies it at the pace of snapshots.
+     * Starts a backup in the background, throttled to {@code snapshot.rate}. The future completes when the copy is finished.
      *
-     * @param directory of the copies; the newest two are kept.
-     * @return completes with the copy.
+     * @param directory the backup directory, in which the two newest backups are retained.
      */
     public CompletableFuture<SnapshotManifest> backup(final Path directory) {
         return engine.backup(new Backup(directory).retain(2).rateBytesPerSecond(configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE)));
     }
 
-    /**
-     * The digest of the state.
-     *
-     * @return equal for equal keys and values.
-     */
+    /** Returns a digest of the state, which is equal for stores with the same keys and values. */
     public long digest() {
         return engine.digest(false).value();
     }
 
-    /** Name of the profile. */
     public String profile() {
         return configuration().profileName();
     }
 
-    /** What an acknowledgement promises. */
     public Durability durability() {
         return configuration().choice(ConfigKeys.DURABILITY, Durability.class);
     }
 
-    /**
-     * The durability in words, for every report.
-     *
-     * @return a sentence without a full stop.
-     */
+    /** Describes the durability level for reports, as a phrase without a final full stop. */
     public String durabilityMeaning() {
         return switch (durability()) {
             case OS -> "handed to the operating system: survives a process crash, not a power loss";
@@ -103,12 +85,11 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
         };
     }
 
-    /** Which threads run the agents. */
     public ThreadingMode threading() {
         return engine.threadingMode();
     }
 
-    /** Settings that do not come from the registry or the profile, and what a reader of a report wants to know in any case. */
+    /** Returns the settings to list in a report: the threading mode, and every other key that overrides the profile except durability. */
     public Map<String, Object> describe() {
         final Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("threading", threading().name());
@@ -126,7 +107,6 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
         return engine.configuration();
     }
 
-    /** Closes the engine in order. */
     @Override
     public void close() {
         engine.close();

@@ -19,11 +19,11 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Drives the key-value machine of an embedded engine through its allocation-free client, and checks every answer: a get must return the value of its
- * key, with the right length; a scan must return rows.
+ * A load target that calls the key-value state machine through the allocation-free client and validates each reply. A get must return its key's value
+ * with the right length, and a scan must return at least one row.
  *
- * <p>Correlation ids are matched to slots through a table by their low bits; where the client's ids do not fit that table, it stops with an error and
- * never mixes answers up. Owned by the generator's thread.
+ * <p>Replies are matched to slots through a table indexed by the low bits of the correlation id. A collision throws, so replies are never mismatched.
+ * Owned by the generator thread.
  */
 public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable {
     private static final int ID_BITS = 20;
@@ -52,12 +52,11 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
     private int lastFailedStatus = ReplyStatus.OK;
 
     /**
-     * Takes over a client.
+     * Creates a target that takes exclusive ownership of the client.
      *
-     * @param client      used by this target alone.
-     * @param keys        number of keys that are loaded; inserts go on behind them.
-     * @param inFlightMax slots are below this.
-     * @param batchSize   puts in one command; above 1 each put becomes an atomic batch.
+     * @param keys the number of loaded keys. Inserts use the key numbers that follow.
+     * @param inFlightMax the exclusive upper bound of slot numbers.
+     * @param batchSize the number of puts per command. Above 1, each put becomes an atomic batch.
      */
     public EmbeddedTarget(final AsyncKeyValue client, final KeyBytes bytes, final int keys, final int inFlightMax, final int batchSize) {
         this.client = client;
@@ -152,16 +151,11 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
         return operation != LoadOperation.SCAN || replies.wrap(buffer, offset, length).rows() > 0;
     }
 
-    /**
-     * Status of the last answer that was an error.
-     *
-     * @return a {@link ReplyStatus}; {@code OK} where the answer itself was wrong, or none was.
-     */
+    /** Returns the {@link ReplyStatus} of the last failed operation. It is {@code OK} if none failed, or if the reply had wrong content. */
     public int lastFailedStatus() {
         return lastFailedStatus;
     }
 
-    /** Gives the client back. */
     @Override
     public void close() {
         client.close();

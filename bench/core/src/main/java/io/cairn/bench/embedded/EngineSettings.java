@@ -13,10 +13,10 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * How an engine is to be opened; null leaves a choice to the profile.
+ * The settings with which a benchmark opens an engine. A null durability or threading mode means the profile's value.
  *
- * @param overrides  further keys of the configuration, by name.
- * @param file       a configuration file on top of the profile.
+ * @param overrides additional configuration keys and their values.
+ * @param file a configuration file applied on top of the profile, or null.
  */
 public record EngineSettings(String profile, Durability durability, ThreadingMode threading, Map<String, String> overrides, Path file) {
     public EngineSettings(
@@ -30,7 +30,7 @@ public record EngineSettings(String profile, Durability durability, ThreadingMod
         return context;
     }
 
-    /** The profile and the keys as arguments of {@code cairn node}, in a list that more can be added to. */
+    /** Returns the profile and settings as a mutable list of {@code cairn node} arguments. */
     public List<String> nodeArguments() {
         final List<String> arguments = new ArrayList<>(profile == null ? List.of() : List.of("--profile", profile));
         values().forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));

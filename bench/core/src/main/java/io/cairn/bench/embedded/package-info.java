@@ -1,2 +1,2 @@
-/** The embedded engine as a target of load. */
+/** Adapts the embedded engine as a target for the load generators. */
 package io.cairn.bench.embedded;
