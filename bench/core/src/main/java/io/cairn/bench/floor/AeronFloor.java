@@ -15,11 +15,10 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Round trip of a message through Aeron alone: one thread sends, runs the media driver, receives, sends back, and receives again, one message in
- * flight. No message between two members, driven by one thread, can be faster; a command that a majority must hold takes at least one such round
- * trip between client and leader and one between leader and follower.
+ * Baseline for cluster latency: the round trip of one message through Aeron, with a single thread driving both ends and the media driver. A
+ * replicated command needs at least two such round trips, client to leader and leader to follower.
  *
- * <p>One thread. Used at once and closed: Aeron ends a client that nobody looked at for ten seconds.
+ * <p>Not thread-safe. Measure and close promptly, because Aeron times out a client that is not polled for ten seconds.
  */
 public final class AeronFloor implements AutoCloseable {
     private static final int STREAM_THERE = 7_001;
@@ -47,13 +46,13 @@ public final class AeronFloor implements AutoCloseable {
     private Throwable failure;
 
     /**
-     * Connects both ways.
+     * Creates the publications and subscriptions for both directions.
      *
-     * @param driver       of the directory, run by this thread.
-     * @param channelThere of the first half of the trip.
-     * @param channelBack  of the second.
-     * @param messageBytes length of the message, at least 8.
-     * @param histogram    gets the round trips, in nanoseconds.
+     * @param driver the invoker of the media driver in {@code directory}, which the calling thread will run.
+     * @param channelThere the channel for requests.
+     * @param channelBack the channel for echoes.
+     * @param messageBytes the message length, at least 8.
+     * @param histogram receives the round-trip times in nanoseconds.
      */
     public AeronFloor(
         final AgentInvoker driver,
@@ -99,7 +98,7 @@ public final class AeronFloor implements AutoCloseable {
         return result > 0;
     }
 
-    /** Plays ping-pong on the calling thread. A quarter of the time goes to warming up and is not recorded. */
+    /** Measures round trips on the calling thread. The first quarter of the duration is an unrecorded warm-up. */
     public void measure(final long durationNs) {
         deadlineNs = System.nanoTime() + PATIENCE_NS;
         while (!there.isConnected() || !back.isConnected()) {

@@ -7,9 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * The disk's own sequential write: one file written in large pieces and forced after each stretch, the way a log of that segment size would be.
- */
+/** Baseline for log throughput: writes one file sequentially in 1 MiB blocks, with an fsync after each segment's worth of data. */
 public final class DiskFloor {
     private static final int PIECE_BYTES = 1 << 20;
 
@@ -17,12 +15,11 @@ public final class DiskFloor {
     }
 
     /**
-     * Writes a file, forces it after each stretch, deletes it.
+     * Writes and deletes a temporary file, and returns the rate in bytes per second, including the time spent in fsync.
      *
-     * @param lengthBytes  how much to write; whole pieces of 1 MiB are written, at least one.
-     * @param stretchBytes forced after each so many bytes.
-     * @return bytes per second, the forces included.
-     * @throws IOException if the directory cannot be written.
+     * @param lengthBytes how much to write, rounded up to a multiple of 1 MiB and at least 1 MiB.
+     * @param stretchBytes the number of bytes between fsyncs.
+     * @throws IOException if the directory is not writable.
      */
     public static double sequentialWriteBytesPerSecond(final Path directory, final long lengthBytes, final long stretchBytes) throws IOException {
         final Path path = Files.createTempFile(directory, "disk-floor-", ".bin");

@@ -15,13 +15,14 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * What it costs this disk to make one record durable, one at a time, by each way of doing so: the least that any acknowledged write can cost under
- * {@code group} durability.
+ * Baseline for {@code group} durability: the time to write and fsync a single record, measured for each {@link Method}. No durable write on this disk
+ * can be faster.
  *
- * <p>The file is prepared the way a log segment is: zeros are written (not only allocated) ahead of use, so that no metadata changes when a record is
- * forced; written in page-sized pieces, each forced, so that the page cache holds small folios and forcing one record does not write back a large
- * one. Records follow each other without gaps, as in the log. The three ways take turns in blocks, so that a change of the disk's mood meets all of
- * them; after each call the file goes on where it was.
+ * <p>Each file is prepared like a log segment. It is filled with zeros, so that an fsync has no metadata to write. The zeros are written and fsynced
+ * page by page, so that the page cache uses small folios and one record's fsync does not write back a large folio.
+ *
+ * <p>Records are contiguous, as in the log, and each call continues at the previous file position. The methods alternate in blocks, so that changes
+ * in disk speed affect all of them equally.
  */
 public final class ForceFloor implements AutoCloseable {
     /** A way to make a record durable. */
@@ -48,11 +49,11 @@ public final class ForceFloor implements AutoCloseable {
     private final ByteBuffer record;
 
     /**
-     * Creates and prepares one file for each method.
+     * Creates and prepares one file per method. {@link #close} deletes the files.
      *
-     * @param directory   where the log would be; the files are deleted by {@link #close}.
-     * @param recordBytes length of a record, header included.
-     * @throws IOException if the directory cannot be written.
+     * @param directory a directory on the disk that would hold the log.
+     * @param recordBytes the record length, including the header.
+     * @throws IOException if the directory is not writable.
      */
     public ForceFloor(final Path directory, final int recordBytes) throws IOException {
         if (recordBytes < 1 || recordBytes > FILE_BYTES / 2) {
@@ -91,9 +92,9 @@ public final class ForceFloor implements AutoCloseable {
     }
 
     /**
-     * Forces records by every method in turn, and records how long each took.
+     * Writes and fsyncs {@code forcesEach} records with each method and records their latencies.
      *
-     * @throws IOException if writing or forcing fails.
+     * @throws IOException if a write or fsync fails.
      */
     public void measure(final int forcesEach) throws IOException {
         for (final Method method : Method.values()) {
@@ -106,7 +107,7 @@ public final class ForceFloor implements AutoCloseable {
         }
     }
 
-    /** One record behind the last one. Not recorded. */
+    /** Appends and fsyncs one record without recording its latency. */
     void force(final Method method) throws IOException {
         forceBlock(method, 1, false);
     }
@@ -147,20 +148,12 @@ public final class ForceFloor implements AutoCloseable {
         }
     }
 
-    /**
-     * What was measured for a method.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns the latencies measured for a method, in nanoseconds. */
     public Histogram histogram(final Method method) {
         return histograms.get(method);
     }
 
-    /**
-     * The method with the lowest median so far.
-     *
-     * @return the fastest in this run.
-     */
+    /** Returns the method with the lowest median latency so far. */
     public Method fastest() {
         Method fastest = Method.PWRITE_FDATASYNC;
         for (final Method method : Method.values()) {
@@ -171,11 +164,7 @@ public final class ForceFloor implements AutoCloseable {
         return fastest;
     }
 
-    /**
-     * Length of the records forced.
-     *
-     * @return in bytes, header included.
-     */
+    /** Returns the record length, including the header. */
     public int recordBytes() {
         return recordBytes;
     }

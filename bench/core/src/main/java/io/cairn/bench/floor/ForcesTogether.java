@@ -13,8 +13,8 @@ import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CyclicBarrier;
 
 /**
- * What a force costs while others force on the same disk: several threads begin each force at the same moment, every one in a file of its own, as
- * members of a cluster do that share a disk. Recorded is the time until as many of them are done as make a majority.
+ * Baseline for members that share a disk: several threads start an fsync at the same moment, each on its own file. Records the time until a majority
+ * of them has finished.
  */
 public final class ForcesTogether implements AutoCloseable {
     private static final int WARM_UP = 20;
@@ -23,12 +23,12 @@ public final class ForcesTogether implements AutoCloseable {
     private final Histogram histogram = LatencyRecorder.newHistogram();
 
     /**
-     * Prepares files.
+     * Prepares one set of files per thread. {@link #close} deletes them.
      *
-     * @param directory   where the logs would be; the files are deleted by {@link #close}.
-     * @param recordBytes length of a record, header included.
-     * @param threads     that force at the same time.
-     * @throws IOException if the directory cannot be written.
+     * @param directory a directory on the disk that would hold the logs.
+     * @param recordBytes the record length, including the header.
+     * @param threads the number of concurrent fsyncs.
+     * @throws IOException if the directory is not writable.
      */
     public ForcesTogether(final Path directory, final int recordBytes, final int threads) throws IOException {
         try {
@@ -42,9 +42,9 @@ public final class ForcesTogether implements AutoCloseable {
     }
 
     /**
-     * Forces records, all threads at once for each.
+     * Measures {@code forces} rounds, in each of which all threads write and fsync one record concurrently.
      *
-     * @throws IOException if a force fails.
+     * @throws IOException if a write or fsync fails.
      */
     public void measure(final ForceFloor.Method method, final int forces) throws IOException {
         final int threads = floors.size();
@@ -81,7 +81,7 @@ public final class ForcesTogether implements AutoCloseable {
             try {
                 start.await();
             } catch (final BrokenBarrierException ex) {
-                // Another thread failed, and says why.
+                // Another thread failed and broke the barrier; its exception is the one reported.
                 return;
             } catch (final InterruptedException ex) {
                 Thread.currentThread().interrupt();
@@ -114,16 +114,12 @@ public final class ForcesTogether implements AutoCloseable {
         }
     }
 
-    /**
-     * What was measured.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns the times until a majority had finished, in nanoseconds. */
     public Histogram histogram() {
         return histogram;
     }
 
-    /** How many force at once. */
+    /** Returns the number of threads that fsync concurrently. */
     public int threads() {
         return floors.size();
     }

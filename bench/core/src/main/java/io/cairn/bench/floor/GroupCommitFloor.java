@@ -13,8 +13,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The floor for durable writes at a fixed rate: one thread writes all records that are due with one write and one fdatasync, into a file that was
- * written in full beforehand. Each record is timed from when it was due. One thread.
+ * Baseline for durable writes at a fixed rate: a minimal group commit. One thread writes all due records with one write and one fdatasync, into a
+ * prewritten file. Each record's latency counts from its scheduled time. Not thread-safe.
  */
 public final class GroupCommitFloor implements AutoCloseable {
     private static final int PAGE_BYTES = 4_096;
@@ -30,7 +30,7 @@ public final class GroupCommitFloor implements AutoCloseable {
     private final FileChannel channel;
 
     /**
-     * Prepares a temporary file.
+     * Creates and prewrites a temporary file.
      *
      * @throws IOException if the file cannot be written.
      */
@@ -57,9 +57,8 @@ public final class GroupCommitFloor implements AutoCloseable {
     }
 
     /**
-     * One run. If the disk falls a minute behind, the remaining records are left out.
+     * Measures one run and returns the latency of every record in nanoseconds. The run ends early if the backlog reaches one minute.
      *
-     * @return the latency of every record, in nanoseconds.
      * @throws IOException if a write fails.
      */
     public Histogram measure() throws IOException {

@@ -6,12 +6,12 @@ import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * How long the machine itself keeps a busy-spinning thread from running, as an operation arriving at a random moment would feel it.
+ * Measures how long the machine stalls a busy-spinning thread, as seen by an operation that arrives at a random moment. These stalls (interrupts, the
+ * hypervisor, other threads, safepoints) are the baseline for tail latency.
  *
- * <p>The thread reads the clock without pause. Each gap between two readings is charged to every sampling moment that falls into it, one per
- * microsecond, from the moment to the end of the gap: the idea of jHiccup (Gil Tene), with a spinning thread instead of a sleeping one. It does
- * nothing else meanwhile, or makes load and looks between two turns that found nothing to do: what shows here (interrupts, the hypervisor, other
- * processes and threads, safepoints) is the floor of every tail.
+ * <p>The thread reads the clock continuously. For each microsecond between two readings, it records the time from that microsecond to the second
+ * reading. This is the method of jHiccup (Gil Tene), with a spinning thread instead of a sleeping one. A load generator can also measure during its
+ * idle duty cycles, through {@link IdleWatch}.
  */
 public final class JitterMeter implements IdleWatch {
     static final long SAMPLE_INTERVAL_NS = 1_000;
@@ -24,16 +24,12 @@ public final class JitterMeter implements IdleWatch {
     private long previousNs;
     private long nextSampleNs;
 
-    /**
-     * A meter that has seen nothing yet.
-     *
-     * @param clock nanoseconds, monotonic.
-     */
+    /** Creates a meter that reads the given monotonic clock. */
     public JitterMeter(final NanoClock clock) {
         this.clock = clock;
     }
 
-    /** Spins on the calling thread and adds what it sees. */
+    /** Spins on the calling thread for the given time and records the stalls. */
     public void measure(final long durationNs) {
         skip();
         final long startNs = previousNs;
@@ -42,14 +38,14 @@ public final class JitterMeter implements IdleWatch {
         }
     }
 
-    /** The thread did something else: what comes next is measured from now on. */
+    /** Excludes the time since the last clock reading, because the thread spent it on real work. */
     @Override
     public void skip() {
         previousNs = clock.nanoTime();
         nextSampleNs = previousNs + SAMPLE_INTERVAL_NS;
     }
 
-    /** Nothing was done since the last call, or since {@link #skip}: that the clock went on all the same is the machine's doing. */
+    /** Records the time since the last call or {@link #skip} as a stall. The thread must have been idle during that time. */
     @Override
     public void look() {
         final long nowNs = clock.nanoTime();
@@ -64,23 +60,18 @@ public final class JitterMeter implements IdleWatch {
         previousNs = nowNs;
     }
 
-    /** Forgets what it saw so far. */
     public void reset() {
         histogram.reset();
         hiccups = 0;
         measuredNs = 0;
     }
 
-    /**
-     * All samples so far.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns the stall samples recorded so far, in nanoseconds. */
     public Histogram histogram() {
         return histogram;
     }
 
-    /** Gaps longer than 100 µs for each second measured. */
+    /** Returns the number of stalls longer than 100 µs per measured second. */
     public double hiccupsPerSecond() {
         return measuredNs == 0 ? 0 : hiccups * 1e9 / measuredNs;
     }

@@ -10,8 +10,8 @@ import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 import java.nio.ByteBuffer;
 
 /**
- * Round trip of a message between two busy-spinning threads over two Agrona one-to-one rings: the least that any answer from another thread can cost
- * on this machine. One message is in flight; on fewer than two free cores the figure is a scheduling time slice instead, and that is what it says.
+ * Baseline for any reply from another thread: the round trip of one message between two busy-spinning threads over two Agrona one-to-one ring
+ * buffers. With fewer than two free cores, the result is the scheduler's time slice instead.
  */
 public final class RingFloor {
     private static final int MESSAGE_TYPE = 1;
@@ -28,11 +28,7 @@ public final class RingFloor {
     private volatile boolean isRunning;
     private long received;
 
-    /**
-     * Allocates the rings.
-     *
-     * @param messageBytes length of the message, both ways.
-     */
+    /** Allocates the ring buffers for requests and replies of {@code messageBytes} each. */
     public RingFloor(final int messageBytes) {
         this.messageBytes = messageBytes;
         requests = newRing();
@@ -43,7 +39,7 @@ public final class RingFloor {
         return new OneToOneRingBuffer(new UnsafeBuffer(ByteBuffer.allocateDirect(RING_BYTES + RingBufferDescriptor.TRAILER_LENGTH)));
     }
 
-    /** Starts the other thread, plays ping-pong on the calling one, and joins. A quarter of the time goes to warming up and is not recorded. */
+    /** Measures round trips between the calling thread and a temporary echo thread. The first quarter of the duration is an unrecorded warm-up. */
     public void measure(final long durationNs) {
         besideEcho(() -> {
             pingPong(durationNs / WARM_UP_DIVISOR, false);
@@ -52,8 +48,8 @@ public final class RingFloor {
     }
 
     /**
-     * The same at a fixed rate, each round trip timed from the moment at which it was due: what an open loop would see of an engine that takes no
-     * time at all, on a machine that keeps one or the other of two busy threads waiting.
+     * Measures round trips at a fixed rate, each from its scheduled time. This is the latency that an open loop would see from an infinitely fast
+     * engine, including the machine's stalls of either thread.
      */
     public void measureAtRate(final long ratePerSecond, final long durationNs) {
         besideEcho(() -> due(NANOS_PER_SECOND / ratePerSecond, durationNs));
@@ -137,20 +133,12 @@ public final class RingFloor {
         }
     }
 
-    /**
-     * All round trips at a fixed rate so far.
-     *
-     * @return nanoseconds from the moment at which each was due.
-     */
+    /** Returns the results of {@link #measureAtRate}, in nanoseconds from each message's scheduled time. */
     public Histogram histogramAtRate() {
         return atRate;
     }
 
-    /**
-     * All round trips recorded so far.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns the results of {@link #measure}, in nanoseconds. */
     public Histogram histogram() {
         return histogram;
     }
