@@ -16,11 +16,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/**
- * JSON lines, one operation a line: {@code docs/formats/history.md}.
- */
+/** Reads and writes histories as JSON Lines with one operation per line. {@code docs/formats/history.md} defines the format. */
 public final class HistoryFile {
-    /** Version of the format. */
+    /** The format version that is written, and the newest one that can be read. */
     public static final int VERSION = 1;
 
     private static final String FORMAT = "cairn-history";
@@ -29,12 +27,10 @@ public final class HistoryFile {
     }
 
     /**
-     * Reads a history.
+     * Reads the operations of a UTF-8 history file, in line order.
      *
-     * @param file of UTF-8 text.
-     * @return its operations, in the order of the lines.
-     * @throws IOException              when it cannot be read.
-     * @throws IllegalArgumentException when a line is no operation, with its number.
+     * @throws IOException if the file cannot be read.
+     * @throws IllegalArgumentException if the file is not UTF-8, or a line is invalid, in which case the message gives the line number.
      */
     public static List<Operation> read(final Path file) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
@@ -45,11 +41,10 @@ public final class HistoryFile {
     }
 
     /**
-     * Reads a history.
+     * Reads the operations of a history, in line order.
      *
-     * @return its operations, in the order of the lines.
-     * @throws IOException              when it cannot be read.
-     * @throws IllegalArgumentException when a line is no operation, with its number.
+     * @throws IOException if reading fails.
+     * @throws IllegalArgumentException if a line is invalid. The message gives the line number.
      */
     public static List<Operation> read(final Reader text) throws IOException {
         final BufferedReader lines = text instanceof final BufferedReader buffered ? buffered : new BufferedReader(text);
@@ -161,11 +156,7 @@ public final class HistoryFile {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * The line that a file begins with.
-     *
-     * @return JSON without a line feed.
-     */
+    /** Returns the header line of a history file, without a line feed. */
     public static String header() {
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("format", FORMAT);
@@ -173,11 +164,7 @@ public final class HistoryFile {
         return Json.writeCompact(fields);
     }
 
-    /**
-     * One operation as fields.
-     *
-     * @return what {@link #line} writes.
-     */
+    /** Returns the JSON fields that {@link #line} writes for an operation. */
     public static Map<String, Object> fields(final Operation operation) {
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("process", operation.process());
@@ -208,11 +195,7 @@ public final class HistoryFile {
         return fields;
     }
 
-    /**
-     * One operation as a line.
-     *
-     * @return JSON without a line feed.
-     */
+    /** Returns an operation as one line of JSON, without a line feed. */
     public static String line(final Operation operation) {
         return Json.writeCompact(fields(operation));
     }

@@ -1,2 +1,2 @@
-/** Histories as files: what {@code check-history} reads and {@code torture} writes. */
+/** The history file format, which {@code torture} writes and {@code check-history} reads. */
 package io.cairn.bench.history;
