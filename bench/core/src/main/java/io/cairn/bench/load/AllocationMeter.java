@@ -8,10 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Bytes allocated on the heap by each Java thread between {@link #begin} and {@link #end}, as the JVM counts them. What the two samples themselves
- * allocate on the calling thread is measured and taken off.
+ * Measures the heap bytes that each Java thread allocates between {@link #begin} and {@link #end}, using the JVM's counters. The meter's own
+ * allocation on the calling thread is subtracted.
  *
- * <p>Called by one thread, outside the measured phase.
+ * <p>Call both methods from the same thread, outside the timed phase.
  */
 public final class AllocationMeter {
     private final ThreadMXBean threads;
@@ -19,12 +19,11 @@ public final class AllocationMeter {
     private long[] before = new long[0];
     private long ownOverheadBytes;
 
-    /** Looks up the platform's thread bean. */
     public AllocationMeter() {
         threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     }
 
-    /** Takes the first sample of all live threads. */
+    /** Samples the allocation counters of all live threads. */
     public void begin() {
         ids = threads.getAllThreadIds();
         final int own = indexOf(Thread.currentThread().getId());
@@ -35,9 +34,8 @@ public final class AllocationMeter {
     }
 
     /**
-     * Takes the second sample.
-     *
-     * @return bytes by name of the thread, for threads that lived through both samples and allocated anything, the calling thread always.
+     * Returns the bytes allocated since {@link #begin}, by thread name. Includes the calling thread, and every other thread that was alive throughout
+     * and allocated memory.
      */
     public Map<String, Long> end() {
         final long[] after = threads.getThreadAllocatedBytes(ids);

@@ -3,11 +3,11 @@ package io.cairn.bench.load;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Keeps a fixed number of operations in flight: the next is sent when one is answered. With one in flight its latencies are the service time of an
- * otherwise idle target; with many its rate is the throughput. A stall is charged to the operations in flight only, so percentiles of a closed loop
- * are no promise about a service whose callers do not wait for each other: that is what {@link OpenLoop} measures.
+ * A load generator that keeps a fixed number of operations in flight and sends the next one when a reply arrives. With one in flight it measures
+ * service time; with many it measures throughput. A stall affects only the operations in flight, so the percentiles understate what independent
+ * callers would see. Use {@link OpenLoop} to measure that.
  *
- * <p>Owned by one thread; allocates nothing after construction.
+ * <p>Owned by one thread. Does not allocate after construction.
  */
 public final class ClosedLoop implements Generator {
     private final NanoClock clock;
@@ -23,11 +23,11 @@ public final class ClosedLoop implements Generator {
     }
 
     /**
-     * Begins a phase, which ends with whichever comes first.
+     * Starts a phase that ends when either the duration or the operation count is reached.
      *
-     * @param durationNs   nothing is sent after this time but the first operation, where the machine left no time for it.
-     * @param operations   nothing is sent after this many.
-     * @param drainTimeout nanoseconds to wait for the last answers after the last operation was sent.
+     * @param durationNs how long to send. The first operation is still sent if a stall consumed the entire duration.
+     * @param operations the maximum number of operations to send.
+     * @param drainTimeout how long to wait for outstanding replies after sending stops, in nanoseconds.
      */
     public void start(final long durationNs, final long operations, final long drainTimeout) {
         inFlight.start(clock.nanoTime());

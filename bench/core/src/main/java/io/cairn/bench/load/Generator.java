@@ -1,27 +1,13 @@
 package io.cairn.bench.load;
 
-/**
- * A load generator as a duty cycle, so that a test can turn it by hand on virtual time. Owned by one thread.
- */
+/** A load generator written as a duty cycle, so that tests can step it on virtual time. Owned by one thread. */
 public interface Generator {
-    /**
-     * Sends what is due and takes in what has been answered.
-     *
-     * @return number of operations sent and answers taken in.
-     */
+    /** Sends the operations that are due and polls for replies. Returns the number of operations sent plus replies received. */
     int doWork();
 
-    /**
-     * Whether all that was sent has been answered, or the time to wait for answers is over.
-     *
-     * @return true when there is nothing left to do.
-     */
+    /** Returns true once sending has ended and all replies have arrived, or the wait for them has timed out. */
     boolean isDone();
 
-    /**
-     * What has happened in this phase so far.
-     *
-     * @return live counters.
-     */
+    /** Returns the counters of the current phase. The object is live, not a copy. */
     PhaseTally tally();
 }

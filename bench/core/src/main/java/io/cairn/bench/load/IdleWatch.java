@@ -1,12 +1,10 @@
 package io.cairn.bench.load;
 
-/**
- * Told of every turn of the thread that makes the load. Between two turns that found nothing to do, only the machine can have kept that thread.
- */
+/** Observes every duty cycle of the generator thread to measure jitter. Time that passes during an idle cycle is a stall caused by the machine. */
 public interface IdleWatch {
-    /** Something was done in this turn. */
+    /** Called after a duty cycle that did work. */
     void skip();
 
-    /** Nothing was. */
+    /** Called after a duty cycle that found no work. */
     void look();
 }

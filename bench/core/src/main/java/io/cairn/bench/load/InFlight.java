@@ -5,8 +5,8 @@ import org.agrona.concurrent.NanoClock;
 import java.util.stream.IntStream;
 
 /**
- * The part that the open and the closed loop share: draws operations, offers them to the target, and records the latency of each answer. Bounded, and
- * allocates nothing after construction. Owned by the generator's thread.
+ * Tracks in-flight operations for both the open and the closed loop: picks operations, submits them to the target, and records the latency of each
+ * reply. Bounded, and does not allocate after construction. Owned by the generator thread.
  */
 final class InFlight implements Target.Completions {
     private static final int POLL_LIMIT = 256;
@@ -57,9 +57,9 @@ final class InFlight implements Target.Completions {
     }
 
     /**
-     * Offers the next operation, or again the one that met back pressure.
+     * Submits the next operation, or retries the one that was back pressured. Returns true if the target accepted it.
      *
-     * @param fromNs the time that its latency counts from, if this is its first offer.
+     * @param fromNs the start time for the operation's latency. Ignored on a retry.
      */
     boolean offer(final long fromNs) {
         if (!isPending) {
@@ -84,13 +84,13 @@ final class InFlight implements Target.Completions {
         return false;
     }
 
-    /** Sends no more. The phase ends when everything is answered, or at the deadline. */
+    /** Stops sending. The phase ends when all replies have arrived, or at the deadline. */
     void drain(final long deadlineNs) {
         isSending = false;
         drainDeadlineNs = deadlineNs;
     }
 
-    /** Ends the phase at once, if any operation is waiting to be accepted or answered. */
+    /** Ends the phase immediately if any operation is back pressured or in flight, and counts those operations as unanswered. */
     void giveUp() {
         if (isPending || count() != 0) {
             tally.unanswered = count() + (isPending ? 1 : 0);

@@ -7,19 +7,19 @@ import java.nio.ByteOrder;
 import java.util.SplittableRandom;
 
 /**
- * The bytes of keys and values by number. A key's first eight bytes are a bijective mix of its number, so that keys 0, 1, 2, … lie in random order in
- * the key space; the rest is filler. A value starts with the number of its key, so that a reader can check what it got. The rest of it
- * is random, so that a store that compresses gains nothing over one that does not.
+ * Generates keys and values from a key number. A key starts with an eight-byte bijective hash of its number, so consecutive numbers are scattered
+ * over the key space; the rest is filler. A value starts with its key's number, so that reads can be validated. The rest is random, so that
+ * compression gives no advantage.
  *
- * <p>Owned by the generator's thread: the buffers are written again for every call.
+ * <p>Owned by the generator thread. Each call overwrites the buffer that it returns.
  */
 public final class KeyBytes {
-    /** Shortest key: it must hold the mixed number. */
+    /** Minimum key length, which must hold the hashed key number. */
     public static final int KEY_BYTES_MIN = 8;
-    /** Shortest value: it must hold the number of its key. */
+    /** Minimum value length, which must hold the key number. */
     public static final int VALUE_BYTES_MIN = 8;
 
-    /** Only so much of a value differs between keys. Stores compress page by page, so longer ones do not meet their copies. */
+    /** Only this many leading bytes of a value differ between keys. Stores compress page by page, so they cannot exploit the identical remainder. */
     private static final int VARIED_BYTES_MAX = 4096;
     private static final int NOISE_OFFSETS = 1 << 18;
     private static final byte[] NOISE = noise(NOISE_OFFSETS + VARIED_BYTES_MAX, 1);
@@ -28,10 +28,10 @@ public final class KeyBytes {
     private final UnsafeBuffer value;
 
     /**
-     * Allocates the buffers.
+     * Allocates the key and value buffers.
      *
-     * @param keyBytes   length of every key, at least {@link #KEY_BYTES_MIN}.
-     * @param valueBytes length of every value, at least {@link #VALUE_BYTES_MIN}.
+     * @param keyBytes the length of every key, at least {@link #KEY_BYTES_MIN}.
+     * @param valueBytes the length of every value, at least {@link #VALUE_BYTES_MIN}.
      */
     public KeyBytes(final int keyBytes, final int valueBytes) {
         if (keyBytes < KEY_BYTES_MIN) {
@@ -57,7 +57,7 @@ public final class KeyBytes {
         }
     }
 
-    /** A bijection of 64 bits whose outputs look random (the finaliser of SplitMix64). */
+    /** Hashes a 64-bit value bijectively, with the finalizer of SplitMix64. */
     public static long mix(final long value) {
         long z = value + 0x9E3779B97F4A7C15L;
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
@@ -65,23 +65,16 @@ public final class KeyBytes {
         return z ^ (z >>> 31);
     }
 
-    /**
-     * The bytes of a key.
-     *
-     * @param number of the key, from 0.
-     * @return the whole buffer is the key, valid until the next call.
-     */
+    /** Returns the key with the given zero-based number. The key fills the buffer, which is valid until the next call. */
     public UnsafeBuffer key(final int number) {
         key.putLong(0, mix(number), ByteOrder.BIG_ENDIAN);
         return key;
     }
 
     /**
-     * The bytes of the value of a key.
+     * Returns a value for the given key number. The value fills the buffer, which is valid until the next call.
      *
-     * @param number of the key, from 0.
-     * @param stamp  makes successive values of one key differ where there is room for it.
-     * @return the whole buffer is the value, valid until the next call.
+     * @param stamp distinguishes successive values of the same key. It is stored only in values of at least 16 bytes.
      */
     public UnsafeBuffer value(final int number, final long stamp) {
         value.putBytes(0, NOISE, (int) mix(number) & NOISE_OFFSETS - 1, Math.min(value.capacity(), VARIED_BYTES_MAX));
@@ -92,12 +85,10 @@ public final class KeyBytes {
         return value;
     }
 
-    /** Length of every key. */
     public int keyBytes() {
         return key.capacity();
     }
 
-    /** Length of every value. */
     public int valueBytes() {
         return value.capacity();
     }

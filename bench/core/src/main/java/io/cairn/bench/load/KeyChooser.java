@@ -6,25 +6,21 @@ import java.util.function.Function;
 import java.util.function.IntSupplier;
 
 /**
- * A sequence of key numbers that was drawn before the measurement, so that choosing a key costs one array read. The sequence repeats when it ends.
+ * A cyclic sequence of key numbers, generated before the measurement so that choosing a key costs one array read.
  *
- * <p>Owned by the generator's thread.
+ * <p>Owned by the generator thread.
  */
 public final class KeyChooser {
-    /** How keys are drawn. */
+    /** The probability distribution of key accesses. */
     public enum Distribution {
-        /** Every key equally likely. */
+        /** Every key is equally likely. */
         UNIFORM,
-        /** Few keys hot, exponent 0.99, hot keys scattered. */
+        /** Zipfian with exponent 0.99: a few hot keys, scattered over the key space. */
         ZIPFIAN,
-        /** 0, 1, 2, … and again from 0. */
+        /** Key numbers in ascending order, wrapping around to 0. */
         SEQUENTIAL;
 
-        /**
-         * Reads the name as a person writes it.
-         *
-         * @param name in any case.
-         */
+        /** Parses a distribution name, ignoring case. */
         public static Distribution parse(final String name) {
             for (final Distribution distribution : values()) {
                 if (distribution.name().equalsIgnoreCase(name)) {
@@ -51,12 +47,7 @@ public final class KeyChooser {
         this.length = length;
     }
 
-    /**
-     * Draws a sequence.
-     *
-     * @param keys         number of keys, at least 1.
-     * @return a chooser at the start of its sequence.
-     */
+    /** Generates a sequence over {@code keys} key numbers, which must be at least 1. */
     public static KeyChooser draw(final Distribution distribution, final int keys, final long seed) {
         if (keys < 1) {
             throw new IllegalArgumentException("keys must be at least 1, not " + keys);
@@ -73,10 +64,10 @@ public final class KeyChooser {
     }
 
     /**
-     * Draws each key when it is needed. Threads that shared a drawn sequence would repeat each other's keys, and find them in the store's cache.
+     * Returns a factory of per-thread key sources, each of which draws keys on demand from its own random generator. Threads that shared one
+     * pregenerated sequence would repeat each other's keys and inflate the store's cache hit rate.
      *
-     * @param keys number of keys, at least 1.
-     * @return makes the keys of one thread from its own random numbers.
+     * @param keys the number of keys, at least 1.
      */
     public static Function<SplittableRandom, IntSupplier> perThread(final Distribution distribution, final int keys) {
         return switch (distribution) {
@@ -89,11 +80,7 @@ public final class KeyChooser {
         };
     }
 
-    /**
-     * The next key of the sequence.
-     *
-     * @return number of a key, from 0.
-     */
+    /** Returns the next zero-based key number. */
     public int next() {
         final int key = drawn == null ? position : drawn[position];
         position = position + 1 == length ? 0 : position + 1;
@@ -101,10 +88,9 @@ public final class KeyChooser {
     }
 
     /**
-     * The same sequence for another thread.
+     * Returns an independent cursor over the same sequence, for use by another thread.
      *
-     * @param offset where it starts, modulo its length.
-     * @return a chooser with its own position.
+     * @param offset the starting position, modulo the length of the sequence.
      */
     public KeyChooser startingAt(final int offset) {
         final KeyChooser chooser = new KeyChooser(drawn, length);

@@ -4,29 +4,28 @@ import io.cairn.bench.timeline.LatencyTrace;
 import org.HdrHistogram.Histogram;
 
 /**
- * Latencies of one phase, one pre-sized histogram for each operation: recording never allocates. Values above the highest trackable one are recorded
- * as that one, and counted.
+ * Records the latencies of one phase in a preallocated histogram per operation type, so recording never allocates. Latencies above
+ * {@link #HIGHEST_NS} are clamped to it.
  *
- * <p>Owned by the generator's thread.
+ * <p>Owned by the generator thread.
  */
 public final class LatencyRecorder {
-    /** Longest latency that is told apart from longer ones: ten minutes. */
+    /** The highest trackable latency: ten minutes. */
     public static final long HIGHEST_NS = 600_000_000_000L;
-    /** Significant decimal digits of every recorded value. */
+    /** The precision of the histograms, in significant decimal digits. */
     public static final int DIGITS = 3;
 
     private final Histogram[] histograms = new Histogram[LoadOperation.COUNT];
     private final LatencyTrace trace = new LatencyTrace();
     private long failed;
 
-    /** Allocates all histograms. */
     public LatencyRecorder() {
         for (int i = 0; i < histograms.length; i++) {
             histograms[i] = newHistogram();
         }
     }
 
-    /** A histogram of the shape used everywhere in this package: nanoseconds, three digits, fixed size. */
+    /** Creates a fixed-size histogram with the range and precision that all benchmarks use: 1 ns to 10 minutes, three digits. */
     public static Histogram newHistogram() {
         return new Histogram(1, HIGHEST_NS, DIGITS);
     }
@@ -44,26 +43,16 @@ public final class LatencyRecorder {
         failed++;
     }
 
-    /**
-     * The histogram of an operation.
-     *
-     * @param operation one of {@link LoadOperation}.
-     * @return live: it changes with the next recording.
-     */
+    /** Returns the live histogram of a {@link LoadOperation}, which changes as more latencies are recorded. */
     public Histogram histogram(final int operation) {
         return histograms[operation];
     }
 
-    /**
-     * Number of answers that were errors; they are not in any histogram.
-     *
-     * @return since the last {@link #reset}.
-     */
+    /** Returns the number of failed operations since the last {@link #reset}. They are not included in the histograms. */
     public long failedCount() {
         return failed;
     }
 
-    /** Forgets all that was recorded. */
     public void reset() {
         for (final Histogram histogram : histograms) {
             histogram.reset();

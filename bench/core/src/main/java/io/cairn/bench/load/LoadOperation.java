@@ -2,19 +2,17 @@ package io.cairn.bench.load;
 
 import java.util.List;
 
-/**
- * The operations a {@link Target} can be asked for, as small consecutive integers so that a generator can index arrays with them.
- */
+/** The operation types that a {@link Target} supports. They are consecutive integers, so that generators can use them as array indices. */
 public final class LoadOperation {
     /** Stores a value under a key. */
     public static final int PUT = 0;
-    /** Reads the value under a key; a missing key is an error of the run. */
+    /** Reads a key's value. A missing key fails the run. */
     public static final int GET = 1;
-    /** Reads a few entries in key order from a key on. */
+    /** Reads a few entries in key order, starting at a key. */
     public static final int SCAN = 2;
-    /** Stores a value under a key nobody has used before. */
+    /** Stores a value under a new key. */
     public static final int INSERT = 3;
-    /** Number of operations. */
+    /** The number of operation types. */
     public static final int COUNT = 4;
 
     private static final List<String> NAMES = List.of("put", "get", "scan", "insert");
@@ -22,11 +20,7 @@ public final class LoadOperation {
     private LoadOperation() {
     }
 
-    /**
-     * The name of an operation as it appears in reports.
-     *
-     * @param operation one of the constants of this class.
-     */
+    /** Returns the name that reports use for one of this class's operation constants. */
     public static String name(final int operation) {
         return NAMES.get(operation);
     }

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs phases of load against one target, one after the other, on the calling thread. Everything a phase needs is allocated before its first
- * operation; what it allocated is measured around it.
+ * Runs load phases against one target, sequentially on the calling thread. Each phase allocates its resources before the first operation, and reports
+ * the heap allocation that occurred while it ran.
  */
 public final class LoadSession {
     private static final long DRAIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
@@ -29,21 +29,20 @@ public final class LoadSession {
     private final AllocationMeter allocation = new AllocationMeter();
 
     /**
-     * Wires a session.
+     * Creates a session that busy-spins while idle and does not measure jitter.
      *
-     * @param inFlightMax operations the target takes in flight.
+     * @param inFlightMax the maximum number of in-flight operations that the target accepts.
      */
     public LoadSession(final Target target, final int inFlightMax) {
         this(target, inFlightMax, null, BusySpinIdleStrategy.INSTANCE);
     }
 
     /**
-     * Wires a session whose thread is watched while it makes the load.
+     * Creates a session with a custom idle strategy and optional jitter measurement.
      *
-     * @param inFlightMax operations the target takes in flight.
-     * @param watch       sees every turn; null for none.
-     * @param idle        what the thread does while nothing is due and nothing has been answered. One that spins takes a core from members that
-     *                    share the machine with it.
+     * @param inFlightMax the maximum number of in-flight operations that the target accepts.
+     * @param watch notified of every duty cycle, or null.
+     * @param idle used when a duty cycle finds no work. A spinning strategy takes a core away from members on the same machine.
      */
     public LoadSession(final Target target, final int inFlightMax, final IdleWatch watch, final IdleStrategy idle) {
         this.target = target;
@@ -52,7 +51,7 @@ public final class LoadSession {
         this.idle = idle;
     }
 
-    /** Sends at a fixed rate; see {@link OpenLoop}. */
+    /** Runs a phase at a fixed rate; see {@link OpenLoop}. */
     public PhaseOutcome open(final OperationMix mix, final KeyChooser keys, final long rate, final long durationNs) {
         final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
         prepare();
@@ -61,10 +60,10 @@ public final class LoadSession {
     }
 
     /**
-     * Sends at a fixed rate for as long as something else goes on, which is asked about once in a millisecond; its time is part of the latency. What
-     * is recorded was due meanwhile.
+     * Runs a phase at a fixed rate while a condition holds, for at most {@code durationNsMax}. Only operations that were due while it held are
+     * recorded.
      *
-     * @param isGoingOn asked on the calling thread, for the first time before anything is sent.
+     * @param isGoingOn checked on the calling thread before the first operation and then about once per millisecond. Its run time adds to latency.
      */
     public PhaseOutcome openWhile(
         final OperationMix mix, final KeyChooser keys, final long rate, final long durationNsMax, final BooleanSupplier isGoingOn) {
@@ -88,9 +87,9 @@ public final class LoadSession {
     }
 
     /**
-     * Keeps a window in flight; see {@link ClosedLoop}.
+     * Runs a phase with a fixed number of operations in flight; see {@link ClosedLoop}.
      *
-     * @param window operations in flight; no more than the target takes are used.
+     * @param window the number of operations in flight, capped at the target's maximum.
      */
     public PhaseOutcome closed(
         final OperationMix mix, final KeyChooser keys, final int window, final long durationNs, final long operationsMax) {
@@ -100,7 +99,7 @@ public final class LoadSession {
         return run(loop);
     }
 
-    /** Latency over the time of the last phase. The next phase overwrites it. */
+    /** Returns the latency over time of the last phase. The next phase overwrites it. */
     public LatencyTrace trace() {
         return recorder.trace();
     }

@@ -3,15 +3,14 @@ package io.cairn.bench.load;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Sends at a fixed rate whether or not earlier operations have been answered, and counts each latency from the time the operation was
- * <em>intended</em> to be sent. An operation held up by a stall of the target, of the generator or of the machine is therefore charged with the
- * stall: no coordinated omission (Gil Tene, "How NOT to measure latency").
+ * A load generator that sends at a fixed rate regardless of outstanding replies, and measures each latency from the <em>intended</em> send time. A
+ * stall of the target, the generator or the machine thus counts against every operation that it delays, which avoids coordinated omission (Gil Tene,
+ * "How NOT to measure latency").
  *
- * <p>A generator that is late catches up: it sends what is due at once, in bursts of at most {@value #BURST_MAX} between two polls so that answers
- * are still time-stamped as they come. Operation <i>i</i> is due at start + <i>i</i> / rate, computed from the start each time, so rounding never
- * accumulates. Back pressure leaves the operation due and is counted.
+ * <p>Operation <i>i</i> is due at start + <i>i</i> / rate, so rounding errors do not accumulate. A late generator catches up in bursts of at most
+ * {@value #BURST_MAX} operations, polling in between so that replies are timestamped promptly. A back-pressured operation is counted and retried.
  *
- * <p>Owned by one thread; allocates nothing after construction.
+ * <p>Owned by one thread. Does not allocate after construction.
  */
 public final class OpenLoop implements Generator {
     static final int BURST_MAX = 2_048;
@@ -24,7 +23,7 @@ public final class OpenLoop implements Generator {
     private long drainTimeoutNs;
     private long lastSentNs;
 
-    /** @param window operations in flight at most; when it is full, sending waits, and the wait is part of the latency. */
+    /** Creates a generator with at most {@code window} operations in flight. Time spent waiting for a free slot counts as latency. */
     public OpenLoop(
         final Target target, final NanoClock clock, final LatencyRecorder recorder, final OperationMix mix, final KeyChooser keys, final int window) {
         this.clock = clock;
@@ -32,11 +31,11 @@ public final class OpenLoop implements Generator {
     }
 
     /**
-     * Begins a phase. Operations still in flight from an earlier one must have been answered.
+     * Starts a phase. No operation from an earlier phase may still be in flight.
      *
-     * @param rate           operations per second, at least 1.
-     * @param durationNs     operations due within this time are sent; at least one is.
-     * @param drainTimeout   nanoseconds to wait for the last answers after the last operation was sent, and for any sign of life before that.
+     * @param rate operations per second, at least 1.
+     * @param durationNs the operations due within this time are sent, and always at least one.
+     * @param drainTimeout how long to wait for the final replies, in nanoseconds. The phase is also abandoned after this long without progress.
      */
     public void start(final long rate, final long durationNs, final long drainTimeout) {
         if (rate < 1) {
@@ -49,7 +48,7 @@ public final class OpenLoop implements Generator {
         drainTimeoutNs = drainTimeout;
     }
 
-    /** Sends what is due by now and nothing that is due later, then waits for the answers. */
+    /** Shortens the phase to the operations that are already due. They are still sent, and their replies are awaited. */
     public void stopWithWhatIsDue() {
         if (inFlight.isSending()) {
             final long due = 1 + scale(clock.nanoTime() - tally().startNs, ratePerSecond, NANOS_PER_SECOND);
@@ -57,7 +56,7 @@ public final class OpenLoop implements Generator {
         }
     }
 
-    /** Sends no more; what is in flight is still waited for. */
+    /** Stops sending, but still waits for the replies to operations in flight. */
     public void stop() {
         if (inFlight.isSending()) {
             inFlight.drain(clock.nanoTime() + drainTimeoutNs);
@@ -68,7 +67,7 @@ public final class OpenLoop implements Generator {
     public int doWork() {
         final int work = (inFlight.isSending() ? send() : 0) + inFlight.poll();
         if (work == 0 && inFlight.isSending() && clock.nanoTime() - Math.max(lastSentNs, tally().lastCompletionNs) >= drainTimeoutNs) {
-            // A target that accepts nothing and answers nothing would hold the phase for ever.
+            // Give up on a target that neither accepts nor answers, or the phase would never end.
             inFlight.giveUp();
         }
         return work;
@@ -93,7 +92,7 @@ public final class OpenLoop implements Generator {
         return sent;
     }
 
-    /** value * multiplier / divisor without overflow of the product, rounded down. */
+    /** Returns {@code value * multiplier / divisor}, rounded down, without overflowing the intermediate product. */
     private static long scale(final long value, final long multiplier, final long divisor) {
         return value / divisor * multiplier + value % divisor * multiplier / divisor;
     }

@@ -2,9 +2,7 @@ package io.cairn.bench.load;
 
 import java.util.SplittableRandom;
 
-/**
- * A sequence of operations drawn before the measurement by given weights. Owned by the generator's thread.
- */
+/** A cyclic sequence of operation types, drawn by weight before the measurement. Owned by the generator thread. */
 public final class OperationMix {
     private static final int DRAWN = 1 << 14;
 
@@ -15,20 +13,15 @@ public final class OperationMix {
         this.drawn = drawn;
     }
 
-    /**
-     * Always the same operation.
-     *
-     * @param operation one of {@link LoadOperation}.
-     */
+    /** Returns a mix that consists of a single {@link LoadOperation}. */
     public static OperationMix only(final int operation) {
         return new OperationMix(new byte[] {(byte) operation});
     }
 
     /**
-     * Operations by weight.
+     * Draws a random mix, which is deterministic for a given seed.
      *
-     * @param weights one weight for each operation, by its number; at least one above 0.
-     * @param seed    same seed, same sequence.
+     * @param weights the relative frequency of each {@link LoadOperation}, indexed by its number. At least one must be positive.
      */
     public static OperationMix weighted(final double[] weights, final long seed) {
         double sum = 0;

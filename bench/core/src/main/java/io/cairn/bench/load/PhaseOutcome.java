@@ -6,23 +6,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one phase has shown.
+ * The measurements of one load phase.
  *
- * @param histograms       latencies in nanoseconds by {@link LoadOperation}; copies.
- * @param failed           answers that were errors.
- * @param allocatedBytes   bytes allocated on the Java heap during the phase, by name of the thread.
+ * @param histograms copies of the latency histograms in nanoseconds, indexed by {@link LoadOperation}.
+ * @param failed the number of operations that returned an error.
+ * @param allocatedBytes heap bytes allocated during the phase, by thread name.
  */
 public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally tally, Map<String, Long> allocatedBytes) {
-    /**
-     * Latencies of one operation.
-     *
-     * @param operation one of {@link LoadOperation}.
-     */
+    /** Returns the latencies of one {@link LoadOperation}. */
     public Histogram histogram(final int operation) {
         return histograms.get(operation);
     }
 
-    /** @return this, if every operation was answered without an error; otherwise throws with a message that begins with {@code phase}. */
+    /** Returns this outcome if every operation succeeded, and otherwise throws with a message that starts with {@code phase}. */
     public PhaseOutcome requireSuccess(final String phase) {
         if (failed > 0 || tally.unanswered() > 0) {
             throw new IllegalStateException(phase + ": " + failed + " operations failed, " + tally.unanswered() + " were never answered");

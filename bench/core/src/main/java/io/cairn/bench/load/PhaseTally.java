@@ -1,8 +1,6 @@
 package io.cairn.bench.load;
 
-/**
- * Counters of one phase. Written by the generator's thread, read after the phase.
- */
+/** The counters of one load phase. Written by the generator thread and read after the phase. */
 public final class PhaseTally {
     long startNs;
     long lastCompletionNs;
@@ -27,46 +25,42 @@ public final class PhaseTally {
         sendDelayNsMax = 0;
     }
 
-    /** Operations accepted by the target. */
+    /** Returns the number of operations that the target accepted. */
     public long sent() {
         return sent;
     }
 
-    /** Operations answered, errors included. */
+    /** Returns the number of replies, including errors. */
     public long completed() {
         return completed;
     }
 
-    /**
-     * Operations given up at the end of the phase without an answer.
-     *
-     * @return their number; anything but 0 makes the run a failure.
-     */
+    /** Returns the number of operations that had no reply when the phase ended. A non-zero count fails the run. */
     public long unanswered() {
         return unanswered;
     }
 
-    /** Operations that met back pressure at least once. */
+    /** Returns the number of operations that were back pressured at least once. */
     public long backPressured() {
         return backPressured;
     }
 
-    /** Offers refused by back pressure, every repetition counted. */
+    /** Returns the number of back-pressured submissions, counting every retry. */
     public long backPressureRetries() {
         return backPressureRetries;
     }
 
-    /** Longest time by which an operation was accepted later than intended; 0 in a closed loop. */
+    /** Returns the longest delay between an operation's intended send time and its acceptance; 0 in a closed loop. */
     public long sendDelayNsMax() {
         return sendDelayNsMax;
     }
 
-    /** Time from the start to the last answer. */
+    /** Returns the time from the start of the phase to its last reply. */
     public long elapsedNs() {
         return lastCompletionNs - startNs;
     }
 
-    /** Answers per second over {@link #elapsedNs}. */
+    /** Returns the replies per second over {@link #elapsedNs}. */
     public double achievedRate() {
         return elapsedNs() <= 0 ? 0 : completed * 1e9 / elapsedNs();
     }

@@ -1,47 +1,41 @@
 package io.cairn.bench.load;
 
 /**
- * What a load generator drives: something that accepts operations without blocking and answers them later, in any order.
+ * The system under test, as seen by a load generator. It accepts operations without blocking and replies later, in any order.
  *
- * <p>Both methods belong to the generator's thread. The caller chooses the slot, a small integer that is unique among the operations in flight, and
- * gets it back with the answer; that keeps the generator free of maps.
+ * <p>Only the generator thread calls it. The generator tags each operation with a slot, a small integer that is unique among the operations in
+ * flight. The reply returns the slot, so the generator can track operations in arrays instead of maps.
  */
 public interface Target {
-    /** Returned by {@link #submit} when the operation was accepted. */
+    /** Returned by {@link #submit} if the operation was accepted. */
     int ACCEPTED = 0;
-    /** Returned by {@link #submit} when a queue is full: the same operation is offered again in a later duty cycle. */
+    /** Returned by {@link #submit} if a queue is full. The generator retries the operation in a later duty cycle. */
     int BACK_PRESSURED = -1;
 
-    /** Status of an answer that is what was asked for. */
+    /** Status of a successful operation. */
     int OK = 0;
-    /** Status of an answer that is an error: a refused command, a missing key. */
+    /** Status of a failed operation, such as a rejected command or a get of a missing key. */
     int FAILED = -1;
 
     /**
-     * Offers one operation. Never blocks, never allocates.
+     * Submits one operation without blocking or allocating.
      *
-     * @param operation one of {@link LoadOperation}.
-     * @param key       number of the key, from 0.
-     * @param slot      returned with the answer.
+     * @param operation a {@link LoadOperation} constant.
+     * @param key the zero-based key number.
+     * @param slot the tag that is passed back with the reply.
      * @return {@link #ACCEPTED} or {@link #BACK_PRESSURED}.
      */
     int submit(int operation, int key, int slot);
 
-    /**
-     * Gives the target a turn and hands over answers that have arrived.
-     *
-     * @return number of answers handed over.
-     */
+    /** Runs the target's duty cycle, delivers up to {@code limit} replies, and returns how many were delivered. */
     int poll(Completions completions, int limit);
 
-    /**
-     * Is told of answers, on the generator's thread.
-     */
+    /** Receives replies on the generator thread. */
     interface Completions {
         /**
-         * An answer has arrived.
+         * Called once for each reply.
          *
-         * @param slot   as given to {@link Target#submit}.
+         * @param slot the slot that was passed to {@link Target#submit}.
          * @param status {@link Target#OK} or {@link Target#FAILED}.
          */
         void onCompletion(int slot, int status);

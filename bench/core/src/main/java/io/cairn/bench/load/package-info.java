@@ -1,2 +1,2 @@
-/** Load generators, open and closed loop, and what they record. They know a {@link io.cairn.bench.load.Target} and no engine. */
+/** Open-loop and closed-loop load generators and their measurements. They depend only on {@link io.cairn.bench.load.Target}, not on the engine. */
 package io.cairn.bench.load;
