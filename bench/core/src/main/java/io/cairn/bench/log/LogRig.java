@@ -17,13 +17,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 
 /**
- * A write-ahead log with an appender on the calling thread and, where the load is sustained, two others that do what the Syncer and the segment
- * allocator do in the engine. Each record's payload CRC is computed for each append, as a client's would be.
+ * A standalone write-ahead log for benchmarks. The calling thread appends. For sustained loads, two background threads act as the engine's Syncer and
+ * segment allocator. Each append computes its payload CRC, as a client would.
  *
  * <p>Owned by the appending thread.
  */
 public final class LogRig implements AutoCloseable {
-    /** Records made visible to readers at a time. */
+    /** Number of records appended before each publish to readers. */
     public static final int PUBLISH_EVERY = 64;
 
     private static final int SEGMENT_BYTES = 64 << 20;
@@ -31,7 +31,7 @@ public final class LogRig implements AutoCloseable {
     private static final int SEGMENTS_KEPT = 2;
     private static final long PARK_NS = 20_000;
 
-    /** What the engine takes at the levels where nobody waits for a force. */
+    /** The sync method that the engine uses at durability levels that do not wait for an fsync. */
     private static final ForceMethod FORCE_METHOD = ForceMethod.MSYNC_RANGE;
 
     private final WriteAheadLog log;
@@ -46,10 +46,10 @@ public final class LogRig implements AutoCloseable {
     private final Thread[] background = new Thread[2];
 
     /**
-     * Opens a log.
+     * Opens a new log.
      *
-     * @param directory     of its own, empty.
-     * @param segmentsAhead prepared ahead of the appender, and kept for reuse.
+     * @param directory an empty directory for the log's exclusive use.
+     * @param segmentsAhead how many segments to preallocate, and how many to keep for reuse.
      */
     public LogRig(final Path directory, final int payloadBytes, final int segmentsAhead) {
         this.payloadBytes = payloadBytes;
@@ -67,7 +67,7 @@ public final class LogRig implements AutoCloseable {
         index = log.lastIndex();
     }
 
-    /** Prepares segments on the calling thread until there are enough. The other threads must not run. */
+    /** Preallocates segments on the calling thread. The background threads must be stopped. */
     public void prepare() {
         int idle = 0;
         while (idle < 3) {
@@ -75,7 +75,7 @@ public final class LogRig implements AutoCloseable {
         }
     }
 
-    /** Starts what the engine has beside the appender: one thread that forces what is full and releases, one that prepares and recycles segments. */
+    /** Starts two background threads. One fsyncs full segments and compacts the log; the other preallocates and recycles segments. */
     public void startBackground() {
         isRunning = true;
         background[0] = new Thread(() -> work(this::forceAndRelease), "log-syncer");
@@ -86,7 +86,7 @@ public final class LogRig implements AutoCloseable {
         }
     }
 
-    /** Stops the other threads, and passes on what they failed with. */
+    /** Stops the background threads and rethrows their exception, if any. */
     public void stopBackground() {
         isRunning = false;
         for (final Thread thread : background) {
@@ -122,11 +122,7 @@ public final class LogRig implements AutoCloseable {
         return forced;
     }
 
-    /**
-     * Appends records as fast as they go.
-     *
-     * @return nanoseconds from the first to the last append.
-     */
+    /** Appends records as fast as possible and returns the elapsed time in nanoseconds. */
     public long append(final long records) {
         final long startNs = System.nanoTime();
         long left = records;
@@ -164,42 +160,33 @@ public final class LogRig implements AutoCloseable {
         }
     }
 
-    /** Forces everything on the calling thread. The other threads must not run. */
+    /** Fsyncs the entire log on the calling thread. The background threads must be stopped. */
     public void forceAll() {
         log.force();
     }
 
-    /** Forces and releases everything but the last segment, and recycles it, on the calling thread. The other threads must not run. */
+    /** Fsyncs the log and recycles all segments but the last, on the calling thread. The background threads must be stopped. */
     public void recycle() {
         forceAll();
         log.releasePrefix(index);
         prepare();
     }
 
-    /**
-     * Bytes a record takes in the log.
-     *
-     * @return header, payload and padding.
-     */
+    /** Returns the size of a record in the log, including header and padding. */
     public int recordBytes() {
         return recordBytes;
     }
 
-    /**
-     * Times an append found no segment ready.
-     *
-     * @return since the rig was opened.
-     */
+    /** Returns how many appends have had to wait for a preallocated segment since the log was opened. */
     public long stalls() {
         return stalls;
     }
 
-    /** How the log is forced. */
+    /** Returns the name of the sync method, for reports. */
     public static String forceMethod() {
         return FORCE_METHOD.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Length of a segment. */
     public static int segmentBytes() {
         return SEGMENT_BYTES;
     }

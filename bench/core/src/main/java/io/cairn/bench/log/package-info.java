@@ -1,2 +1,2 @@
-/** The write-ahead log alone under load. */
+/** A harness for benchmarking the write-ahead log without the rest of the engine. */
 package io.cairn.bench.log;
