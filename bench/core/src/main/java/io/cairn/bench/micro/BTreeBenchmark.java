@@ -18,8 +18,8 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The B-tree alone, random 16-byte keys and 100-byte values: overwriting a random key, reading a random key (value copied out), scanning in key order
- * (key and value looked at: eight bytes of each).
+ * Benchmarks the B-tree with random 16-byte keys and 100-byte values: random overwrites, random gets that copy the value, and ordered scans that read
+ * eight bytes of each key and value.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
@@ -27,11 +27,11 @@ import java.util.concurrent.TimeUnit;
 public class BTreeBenchmark {
     private static final int SCAN_ENTRIES = 1_000;
 
-    /** Keys in the tree. */
+    /** Number of keys in the tree. */
     @Param({"1000000", "10000000"})
     public int keys;
 
-    /** Whether the arena is advised to be backed by huge pages. */
+    /** Whether the page arena requests transparent huge pages. */
     @Param({"true"})
     public boolean hugePages;
 
@@ -40,7 +40,6 @@ public class BTreeBenchmark {
     private TreeState state;
     private BTreeCursor cursor;
 
-    /** Loads the tree. */
     @Setup
     public void load() {
         state = new TreeState(keys, hugePages);
@@ -49,23 +48,18 @@ public class BTreeBenchmark {
         cursor.seekFirst();
     }
 
-    /** Gives the memory back. */
     @TearDown
     public void close() {
         state.close();
     }
 
-    /**
-     * Overwrites.
-     *
-     * @return whether the key was new.
-     */
+    /** Overwrites a random key. */
     @Benchmark
     public boolean put() {
         return state.put(state.chooser.next());
     }
 
-    /** Reads. */
+    /** Reads a random key and copies its value. */
     @Benchmark
     public int get() {
         final int length = state.tree.get(state.bytes.key(state.chooser.next()), 0, TreeState.KEY_BYTES, value, 0, TreeState.VALUE_BYTES);
@@ -75,11 +69,7 @@ public class BTreeBenchmark {
         return length;
     }
 
-    /**
-     * Walks on by {@value #SCAN_ENTRIES} entries, and from the start again at the end.
-     *
-     * @return something of every entry.
-     */
+    /** Scans the next {@value #SCAN_ENTRIES} entries, wrapping around at the end. Returns a sum over them to prevent dead-code elimination. */
     @Benchmark
     @OperationsPerInvocation(SCAN_ENTRIES)
     public long scan() {

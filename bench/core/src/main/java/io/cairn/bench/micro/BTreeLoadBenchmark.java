@@ -15,42 +15,33 @@ import org.openjdk.jmh.annotations.Warmup;
 
 import java.util.concurrent.TimeUnit;
 
-/**
- * Building a tree from nothing by puts in random order, splits and first touches of memory included. One shot is the whole tree.
- */
+/** Benchmarks building a B-tree from empty with puts in random order, including page splits and page faults. Each shot builds the entire tree. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
 @Warmup(iterations = 1)
 @Measurement(iterations = 3)
 public class BTreeLoadBenchmark {
-    /** Keys put. */
+    /** Number of keys to insert. */
     @Param({"1000000", "10000000"})
     public int keys;
 
-    /** Whether the arena is advised to be backed by huge pages. */
+    /** Whether the page arena requests transparent huge pages. */
     @Param({"true"})
     public boolean hugePages;
 
     private TreeState state;
 
-    /** An empty tree. */
     @Setup(Level.Iteration)
     public void empty() {
         state = new TreeState(keys, hugePages);
     }
 
-    /** Gives the memory back. */
     @TearDown(Level.Iteration)
     public void close() {
         state.close();
     }
 
-    /**
-     * Puts every key.
-     *
-     * @return size of the tree.
-     */
     @Benchmark
     public long load() {
         state.load();

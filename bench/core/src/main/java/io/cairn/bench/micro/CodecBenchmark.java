@@ -16,9 +16,7 @@ import org.openjdk.jmh.annotations.State;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Encoding and decoding of one put command of a 16-byte key and a 100-byte value.
- */
+/** Benchmarks encoding and decoding a put command with a 16-byte key and a 100-byte value. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -33,7 +31,7 @@ public class CodecBenchmark {
     private final PutDecoder decoder = new PutDecoder();
     private int number;
 
-    /** Leaves a command to decode. */
+    /** Encodes a command for the decode benchmark to read. */
     @Setup
     public void fill() {
         encodePut();
@@ -46,11 +44,7 @@ public class CodecBenchmark {
             target, 0, KeyValueCommands.DEFAULT_TABLE, bytes.key(number), 0, KEY_BYTES, bytes.value(number, number), 0, VALUE_BYTES, 0);
     }
 
-    /**
-     * Decodes, down to the place of the value.
-     *
-     * @return something of every field.
-     */
+    /** Decodes every field, skipping over the key and value bytes. Returns a sum of the fields to prevent dead-code elimination. */
     @Benchmark
     public long decodePut() {
         decoder.wrapAndApplyHeader(target, 0, header);

@@ -14,20 +14,17 @@ import org.openjdk.jmh.annotations.State;
 
 import java.util.concurrent.TimeUnit;
 
-/**
- * CRC32C of a buffer that is in the nearest cache: what each record and each page pays.
- */
+/** Benchmarks the CRC32C of a buffer in the L1 cache. Every log record and page incurs this cost. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class Crc32cBenchmark {
-    /** Bytes checked. */
+    /** Number of bytes to checksum. */
     @Param({"64", "1024", "4096"})
     public int lengthBytes;
 
     private UnsafeBuffer buffer;
 
-    /** Fills the buffer. */
     @Setup
     public void fill() {
         buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(lengthBytes, 64));
@@ -36,7 +33,6 @@ public class Crc32cBenchmark {
         }
     }
 
-    /** One checksum. */
     @Benchmark
     public int crc32c() {
         return Crc32c.compute(buffer, 0, lengthBytes);

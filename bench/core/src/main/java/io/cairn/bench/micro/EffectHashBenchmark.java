@@ -17,7 +17,10 @@ import org.openjdk.jmh.annotations.TearDown;
 
 import java.util.concurrent.TimeUnit;
 
-/** What the check for divergence adds to an entry of a custom machine that overwrites one row of a small table and replies with eight bytes. */
+/**
+ * Benchmarks the overhead of divergence detection for a custom state machine's entry that overwrites one row of a small table and replies with eight
+ * bytes.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -28,7 +31,7 @@ public class EffectHashBenchmark {
     @Param({"false", "true"})
     public boolean hashed;
 
-    /** Bytes of the row's value; its key has 16. */
+    /** Length of the row's value. The key has 16 bytes. */
     @Param({"100", "1000"})
     public int valueBytes;
 
@@ -38,7 +41,6 @@ public class EffectHashBenchmark {
     private UnsafeBuffer value;
     private long index;
 
-    /** Creates the table. */
     @Setup
     public void open() {
         state = new TreeState(KEYS, false);
@@ -46,7 +48,6 @@ public class EffectHashBenchmark {
         state.tables.listen(hashed ? effects : null);
     }
 
-    /** Frees its pages. */
     @TearDown
     public void close() {
         state.close();

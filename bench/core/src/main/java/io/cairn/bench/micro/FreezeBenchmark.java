@@ -15,33 +15,31 @@ import org.openjdk.jmh.annotations.TearDown;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Freezing a state that was changed since the last freeze: what apply pays for the start of a snapshot. Each call is timed by itself (some 25 ns of
- * that are the clock); the change before it is not timed.
+ * Benchmarks freezing a modified state, which is the applier's cost of starting a snapshot. Each call is timed separately and includes about 25 ns
+ * for reading the clock. The preceding modification is not timed.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class FreezeBenchmark {
-    /** Keys in the state. */
+    /** Number of keys in the state. */
     @Param({"1000", "1000000", "10000000"})
     public int keys;
 
     private TreeState state;
 
-    /** Loads the state. */
     @Setup
     public void load() {
         state = new TreeState(keys, true);
         state.load();
     }
 
-    /** Changes the state. */
+    /** Modifies the state before each freeze. */
     @Setup(Level.Invocation)
     public void change() {
         state.put(state.chooser.next());
     }
 
-    /** Gives the memory back. */
     @TearDown
     public void close() {
         state.close();

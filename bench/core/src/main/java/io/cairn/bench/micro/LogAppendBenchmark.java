@@ -22,8 +22,8 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Appends into recycled segments of a log in the temporary directory, payload CRC included, nothing forced. One shot is {@value #RECORDS} records;
- * the segments are recycled between the shots.
+ * Benchmarks appends to recycled segments of a log in the temporary directory, including the payload CRC but no fsync. Each shot appends
+ * {@value #RECORDS} records, and the segments are recycled between shots.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.SingleShotTime)
@@ -34,18 +34,12 @@ public class LogAppendBenchmark {
     private static final int RECORDS = 1_000_000;
     private static final int SEGMENTS = 6;
 
-    /** Bytes of the payload. */
     @Param({"64"})
     public int payloadBytes;
 
     private Path directory;
     private LogRig rig;
 
-    /**
-     * Opens a log.
-     *
-     * @throws IOException if there is no room for it.
-     */
     @Setup
     public void open() throws IOException {
         directory = Files.createTempDirectory("cairn-bench-log-");
@@ -53,28 +47,18 @@ public class LogAppendBenchmark {
         rig.prepare();
     }
 
-    /** Recycles the segments of the last shot. */
+    /** Recycles the segments that the previous shot filled. */
     @Setup(Level.Iteration)
     public void recycle() {
         rig.recycle();
     }
 
-    /**
-     * Closes and deletes the log.
-     *
-     * @throws IOException if it cannot be deleted.
-     */
     @TearDown
     public void close() throws IOException {
         rig.close();
         FileTrees.delete(directory);
     }
 
-    /**
-     * Appends {@value #RECORDS} records.
-     *
-     * @return nanoseconds.
-     */
     @Benchmark
     @OperationsPerInvocation(RECORDS)
     public long append() {

@@ -13,8 +13,8 @@ import org.openjdk.jmh.annotations.State;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Copy of one 4 KiB page, what the first change of a page after a freeze costs: hot (both pages in the nearest cache) and cold (both drawn at random
- * from a gibibyte).
+ * Benchmarks copying one 4 KiB page, the copy-on-write cost of the first change to a page after a freeze. In the hot case both pages are in the L1
+ * cache; in the cold case they are chosen at random from 1 GiB.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -36,13 +36,13 @@ public class PageCopyBenchmark {
         }
     }
 
-    /** Copies between the same two pages. */
+    /** Copies between the same two pages every time, so both stay in the CPU cache. */
     @Benchmark
     public void hot() {
         region.putBytes(PAGE_BYTES, region, 0, PAGE_BYTES);
     }
 
-    /** Copies between two random pages. */
+    /** Copies between two random pages, which usually miss the CPU cache. */
     @Benchmark
     public void cold() {
         random ^= random << 13;

@@ -18,13 +18,14 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * There and back over two one-to-one rings between two busy-spinning threads; one hop is half of it. Needs two free cores.
+ * Benchmarks a round trip between two busy-spinning threads over two one-to-one ring buffers. One hop takes half the reported time. Needs two free
+ * cores.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class RingHopBenchmark {
-    /** Bytes of the message. */
+    /** Length of each message. */
     @Param({"64"})
     public int lengthBytes;
 
@@ -41,7 +42,7 @@ public class RingHopBenchmark {
         return new OneToOneRingBuffer(new UnsafeBuffer(ByteBuffer.allocateDirect((1 << 16) + RingBufferDescriptor.TRAILER_LENGTH)));
     }
 
-    /** Starts the other thread. */
+    /** Starts the echo thread. */
     @Setup
     public void start() {
         isRunning = true;
@@ -63,22 +64,13 @@ public class RingHopBenchmark {
         }
     }
 
-    /**
-     * Stops the other thread.
-     *
-     * @throws InterruptedException if interrupted meanwhile.
-     */
     @TearDown
     public void stop() throws InterruptedException {
         isRunning = false;
         echo.join();
     }
 
-    /**
-     * One round trip.
-     *
-     * @return the sequence that came back.
-     */
+    /** Sends one message and spins until its echo arrives. */
     @Benchmark
     public long roundTrip() {
         message.putLong(0, ++sequence);

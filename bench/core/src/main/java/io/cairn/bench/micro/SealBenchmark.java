@@ -18,7 +18,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a message between members pays where the cluster has a secret: it is sealed once, and judged once. A heartbeat has about a hundred bytes.
+ * Benchmarks message authentication between members that share a secret: the sender computes a MAC ({@code seal}) and the receiver verifies it
+ * ({@code judge}). A heartbeat has about 100 bytes.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -26,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 public class SealBenchmark {
     private static final SharedSecret SECRET = new SharedSecret("no secret, but long enough for one".getBytes(StandardCharsets.US_ASCII));
 
-    /** Bytes of the message. */
+    /** Length of the message, excluding the MAC. */
     @Param({"100", "400", "4096"})
     public int lengthBytes;
 
@@ -34,7 +35,7 @@ public class SealBenchmark {
     private PeerAuthenticator receiver;
     private UnsafeBuffer message;
 
-    /** Has the two agree on a key. */
+    /** Runs the handshake in which sender and receiver agree on a key. */
     @Setup
     public void meet() {
         sender = new PeerAuthenticator(0, null, SECRET.keysFor("benchmark"), true, 0);
@@ -54,7 +55,7 @@ public class SealBenchmark {
         return isKeyed;
     }
 
-    /** Judges; the message is good again since it is not taken. */
+    /** Verifies the MAC. The message is never marked as received, so replay protection does not reject the repetitions. */
     @Benchmark
     public boolean judge() {
         return receiver.isGood(receiver.control(), message, 0, AuthenticatedStream.SEAL_LENGTH + lengthBytes, null, 0, 0);

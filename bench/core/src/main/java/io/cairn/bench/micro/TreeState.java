@@ -8,7 +8,8 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.memory.AnonymousExtentSource;
 
 /**
- * A tree of random 16-byte keys with 100-byte values in an arena of its own, in memory as the engine takes it. One thread.
+ * Benchmark fixture: a B-tree of random 16-byte keys and 100-byte values in its own page arena, which uses anonymous memory as the engine does. Not
+ * thread-safe.
  */
 final class TreeState implements AutoCloseable {
     static final int KEY_BYTES = 16;

@@ -1,2 +1,5 @@
-/** JMH benchmarks of the parts: checksum, codec, page copy, freeze, B-tree, ring hop, log append. Run by {@code cairn-bench micro}. */
+/**
+ * JMH microbenchmarks of individual components: checksum, codec, page copy, freeze, B-tree, ring hop and log append. Run them with {@code cairn-bench
+ * micro}.
+ */
 package io.cairn.bench.micro;
