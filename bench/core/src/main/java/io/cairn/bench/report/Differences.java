@@ -8,21 +8,21 @@ import java.util.Set;
 import java.util.function.DoubleFunction;
 
 /**
- * Several documents against the first: the settings in which they differ, and each series' figures as ratios with a verdict.
+ * Compares benchmark results against the first one: lists the settings that differ, and gives a ratio and a verdict for each metric of each series.
  *
- * @param names            one for each document.
- * @param tolerancePercent medians that differ by no more than this are a tie even if the ranges are apart.
+ * @param names a label for each document.
+ * @param tolerancePercent medians within this percentage of each other are a tie, even if their ranges do not overlap.
  */
 public record Differences(List<Document> documents, List<String> names, double tolerancePercent) {
     /** The default of {@link #tolerancePercent}. */
     public static final int TOLERANCE_PERCENT = 10;
 
     private static final List<String> PERCENTILES = List.of("p50", "p99", "p99.9");
-    /** Fields of the configuration and the machine that are measured, and differ between any two runs. */
+    /** Configuration and machine fields that are measurements, not settings. They always vary, so comparisons ignore them. */
     private static final Set<String> MEASURED = Set.of(
         "loadRate", "snapshots", "snapshotBytesMean", "snapshotMsMean", "loadAverage", "loadAverageBefore", "finishedAt");
 
-    /** What the runs say about a figure. */
+    /** The outcome of comparing one metric between two documents. */
     public enum Verdict {
         BETTER("better"), WORSE("worse"), TIE("tie"), SINGLE_RUN("single run");
 
@@ -38,9 +38,9 @@ public record Differences(List<Document> documents, List<String> names, double t
         }
     }
 
-    /** One figure of a series in the first document and in another. */
+    /** Compares one metric of a series between the first document and another. */
     public record Ratio(String figure, Spread base, Spread other, Verdict verdict) {
-        /** Such as {@code p99 2.10 ×}. */
+        /** Returns the metric and its median ratio, such as {@code p99 2.10 ×}. */
         public String describe() {
             return name() + ' ' + median();
         }
@@ -57,7 +57,7 @@ public record Differences(List<Document> documents, List<String> names, double t
             return base.median() <= 0 ? "–" : Figures.ratio(other.median() / base.median());
         }
 
-        /** The lowest and highest ratio of any two runs; empty if there is none. */
+        /** Returns the lowest and highest ratio between any two runs, or an empty string if there is no such range. */
         String range() {
             return verdict == Verdict.SINGLE_RUN || base.min() <= 0 ? "" :
                 Figures.ratio(other.min() / base.max()).replace(" ×", "") + " – " + Figures.ratio(other.max() / base.min());
@@ -65,15 +65,15 @@ public record Differences(List<Document> documents, List<String> names, double t
     }
 
     /**
-     * One series of the first document against the same series of another.
+     * Compares one series of the first document with the same series of another document.
      *
-     * @param name     of the other document.
-     * @param obstacle why there are no ratios, or null.
+     * @param name the label of the other document.
+     * @param obstacle why the series cannot be compared, or null if they can.
      */
     public record Pair(String series, String name, List<Ratio> ratios, String obstacle) {
     }
 
-    /** The settings and machine facts that are not the same everywhere, each with its value in every document. */
+    /** Returns the settings and machine facts that differ between the documents, each with its value in every document. */
     Map<String, List<String>> settings() {
         final List<Map<String, Object>> all = documents.stream().map(Differences::settingsOf).toList();
         final Map<String, List<String>> differing = new LinkedHashMap<>();
@@ -97,7 +97,7 @@ public record Differences(List<Document> documents, List<String> names, double t
         return settings;
     }
 
-    /** Every series of the first document against every other document. */
+    /** Compares every series of the first document with every other document. */
     public List<Pair> pairs() {
         final List<Pair> pairs = new ArrayList<>();
         for (final Result base : documents.get(0).results()) {
@@ -127,7 +127,7 @@ public record Differences(List<Document> documents, List<String> names, double t
             figures.stream().map(figure -> ratio(figure, Spread.of(baseRuns, figure), Spread.of(otherRuns, figure), hasRanges)).toList(), null);
     }
 
-    /** The series in each run; the result itself if the document lists no runs. */
+    /** Returns the per-run results of a series, or only the aggregate result if the document lists no runs. */
     private static List<Result> runsOf(final Document document, final Result result) {
         final List<Result> runs = document.runs().stream().flatMap(List::stream).filter(result::isSameSeries).toList();
         return runs.isEmpty() ? List.of(result) : runs;
@@ -145,7 +145,7 @@ public record Differences(List<Document> documents, List<String> names, double t
         return new Ratio(figure, base, other, verdict);
     }
 
-    /** How to read the ratios, as a sentence. */
+    /** Returns the legend that explains the ranges and when a comparison is a tie. */
     String rule() {
         return "Medians of the runs, with the lowest and highest. A tie: the ranges overlap, or the medians are within "
             + Figures.threeDigits(tolerancePercent).replaceFirst("\\.0+$", "") + " %.";

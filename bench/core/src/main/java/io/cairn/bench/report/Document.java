@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Everything one benchmark run has to say, in the shape of its JSON.
+ * The complete result of one benchmark command, structured like its JSON output.
  *
- * @param command       which benchmark, such as {@code latency}.
- * @param profile       name of the configuration profile; null where no engine ran.
- * @param durability    {@code os}, {@code group} or {@code interval}; null where no engine ran.
- * @param configuration what was asked for, by name.
- * @param machine       where it ran, by name.
- * @param results       series over all runs together.
- * @param floors        what the machine itself can do.
- * @param runs          results of each run by itself.
- * @param more          further fields of the JSON, by name.
+ * @param command the benchmark command, such as {@code latency}.
+ * @param profile the configuration profile, or null if no engine ran.
+ * @param durability {@code os}, {@code group} or {@code interval}, or null if no engine ran.
+ * @param configuration the benchmark's parameters.
+ * @param machine facts about the machine; see {@link MachineFacts}.
+ * @param results each series, aggregated over all runs.
+ * @param floors the machine's baselines.
+ * @param runs the results of each individual run.
+ * @param more additional top-level JSON fields.
  */
 public record Document(
     String command,
@@ -30,17 +30,13 @@ public record Document(
     List<List<Result>> runs,
     Map<String, Object> more) {
 
-    /** Version of the JSON; raised when a field changes its meaning. */
+    /** Version of the JSON schema. Increment it when a field changes its meaning. */
     public static final int SCHEMA_VERSION = 1;
 
     private static final List<String> OWN_FIELDS = List.of(
         "schemaVersion", "command", "profile", "durability", "configuration", "machine", "results", "floors", "runs", "summary");
 
-    /**
-     * The whole document.
-     *
-     * @return a new map, ready for {@link Json#write}.
-     */
+    /** Returns the document as a new map for {@link Json#write}. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("schemaVersion", SCHEMA_VERSION);
@@ -67,9 +63,9 @@ public record Document(
     }
 
     /**
-     * Reads what {@link #toJson} wrote.
+     * Parses the output of {@link #toJson}.
      *
-     * @throws IllegalArgumentException if it is no benchmark document, or of a newer version.
+     * @throws IllegalArgumentException if the value is not a benchmark document or has a newer schema version.
      */
     public static Document fromJson(final Object value) {
         if (!(value instanceof final Map<?, ?> raw) || !(raw.get("schemaVersion") instanceof final Number version)) {
@@ -111,12 +107,12 @@ public record Document(
             more);
     }
 
-    /** The same with one more finding, in front of the others. */
+    /** Returns a copy with the finding inserted before the existing ones. */
     public Document found(final String finding) {
         return with("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());
     }
 
-    /** The same with a field of {@link #more} added or replaced. */
+    /** Returns a copy with one field of {@link #more} added or replaced. */
     public Document with(final String field, final Object value) {
         final Map<String, Object> fields = new LinkedHashMap<>(more);
         fields.put(field, value);
@@ -149,12 +145,7 @@ public record Document(
         return object;
     }
 
-    /**
-     * A floor by name.
-     *
-     * @param name one of the constants of {@link Floor}.
-     * @return the floor, or null.
-     */
+    /** Returns the baseline with the given name, which is a constant of {@link Floor}, or null if it was not measured. */
     public Floor floor(final String name) {
         for (final Floor floor : floors) {
             if (floor.name().equals(name)) {

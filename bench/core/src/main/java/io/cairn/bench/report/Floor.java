@@ -4,29 +4,29 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What the machine itself needs for something, measured in the same run.
+ * A baseline: the latency of a basic operation on this machine without Cairn, measured in the same run.
  *
- * @param more further fields of the JSON, by name.
+ * @param more additional JSON fields.
  */
 public record Floor(String name, Latency latency, Map<String, Object> more) {
-    /** Two threads, two rings, there and back. */
+    /** Round trip between two threads over two ring buffers. */
     public static final String RING_ROUND_TRIP = "ringRoundTrip";
-    /** The same at a fixed rate, timed from the moment at which each was due. */
+    /** Ring buffer round trip at a fixed rate, timed from each message's scheduled time. */
     public static final String RING_AT_RATE = "ringAtRate";
-    /** A message through Aeron alone, there and back. */
+    /** Round trip of a message through Aeron alone. */
     public static final String AERON_ROUND_TRIP = "aeronRoundTrip";
-    /** One record made durable by the fastest method. */
+    /** Write and fsync of one record, using the fastest method. */
     public static final String FORCE = "force";
-    /** One record made durable by a majority of several threads that force at the same time. */
+    /** Time until a majority of several concurrent fsyncs has finished. */
     public static final String FORCES_TOGETHER = "forcesTogether";
-    /** Records at a fixed rate, made durable by a plain group commit. */
+    /** Latency of a minimal group commit at a fixed rate. */
     public static final String GROUP_COMMIT = "groupCommit";
-    /** A spinning thread kept from running. */
+    /** Stalls of an otherwise idle spinning thread. */
     public static final String JITTER = "jitter";
-    /** The thread that made the load kept from running, while it did. */
+    /** Stalls of the generator thread while it generates load. */
     public static final String JITTER_UNDER_LOAD = "jitterUnderLoad";
 
-    /** A name for tables and charts. */
+    /** Returns the display name for tables and charts. */
     public String label() {
         return switch (name) {
             case RING_ROUND_TRIP -> "ring round trip";
@@ -41,7 +41,6 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
         };
     }
 
-    /** As in a document. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = latency.toJson();
         json.putAll(more);
@@ -49,7 +48,7 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
         return json;
     }
 
-    /** Reads what {@link #toJson} wrote. */
+    /** Parses the output of {@link #toJson}. */
     public static Floor fromJson(final String name, final Map<String, Object> json) {
         final Map<String, Object> more = new LinkedHashMap<>(json);
         more.keySet().removeAll(Latency.KEYS);

@@ -14,8 +14,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Writes histograms in HdrHistogram's percentile format (microseconds), which its plotters read: one distribution for each file. The first series
- * goes to the named file, every other one beside it with its name before the extension.
+ * Writes histograms in HdrHistogram's percentile format, in microseconds, for its plotting tools. Each series gets its own file. The first uses the
+ * given file name, and the others insert their series name before the extension.
  */
 public final class HgrmFiles {
     private static final int TICKS_PER_HALF_DISTANCE = 10;
@@ -25,11 +25,11 @@ public final class HgrmFiles {
     }
 
     /**
-     * Writes all series.
+     * Writes one file per series and returns the paths.
      *
-     * @param file       of the first series.
-     * @param histograms of nanoseconds, by name of the series, in their order.
-     * @throws IOException if one cannot be written.
+     * @param file the path for the first series.
+     * @param histograms latencies in nanoseconds by series name, in output order.
+     * @throws IOException if a file cannot be written.
      */
     public static List<Path> write(final Path file, final Map<String, Histogram> histograms) throws IOException {
         final List<Path> written = new ArrayList<>();

@@ -7,9 +7,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The markup that all report pages share. A page needs no network: its style is inside. Titles and cells are escaped, other content is markup. */
+/**
+ * HTML helpers shared by all report pages. Pages embed their style sheet, so they work offline. Titles and cells are escaped; other content is
+ * inserted as markup.
+ */
 public final class Html {
-    /** The style sheet has the colours {@code c0} to {@code c7}. */
+    /** Number of colour classes in the style sheet, {@code c0} to {@code c7}. */
     public static final int PALETTE = 8;
 
     private Html() {
@@ -39,7 +42,7 @@ public final class Html {
         return "<tr><th>" + escape(label) + "</th>" + tags("td", cells) + "</tr>\n";
     }
 
-    /** One element of that name around each text. */
+    /** Escapes each text and wraps it in an element with the given name. */
     public static String tags(final String name, final List<String> texts) {
         return texts.stream().map(text -> "<" + name + ">" + escape(text) + "</" + name + ">").collect(Collectors.joining());
     }

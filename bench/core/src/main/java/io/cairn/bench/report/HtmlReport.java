@@ -12,11 +12,11 @@ import java.util.stream.Stream;
 import static io.cairn.bench.report.Html.escape;
 
 /**
- * One document, or several side by side, as a page that needs no network: style, script and drawing are inside. The chart and the tables are plain
- * markup, so the page reads without script too; the script adds the reading line under the pointer and the switching of curves.
+ * Renders one benchmark result, or a comparison of several, as a self-contained HTML page. Charts and tables work without JavaScript. The embedded
+ * script only adds a crosshair readout and toggles for the curves.
  */
 public final class HtmlReport {
-    /** In a comparison, the colour tells the series and the line tells the document. */
+    /** In a comparison, colour identifies the series and line style identifies the document. */
     private static final List<String> LINE_STYLES = List.of("", " dotted", " dash-dot", " thin");
 
     private final Differences differences;
@@ -31,16 +31,15 @@ public final class HtmlReport {
     }
 
     /**
-     * Renders documents.
+     * Renders one or more documents, comparing them with the default tolerance.
      *
-     * @param documents at least one.
-     * @param names     one for each document, such as its file's name; shown only when there are several.
+     * @param names a label for each document, such as its file name. Labels are shown only if there are several documents.
      */
     public static String render(final List<Document> documents, final List<String> names) {
         return render(new Differences(documents, names, Differences.TOLERANCE_PERCENT));
     }
 
-    /** The same with a tolerance of the caller's choice. */
+    /** Renders the documents of a comparison, using its tolerance. */
     public static String render(final Differences differences) {
         return new HtmlReport(differences).page();
     }
@@ -98,7 +97,7 @@ public final class HtmlReport {
         out.append("<span class=\"chip\"><b>").append(escape(name)).append("</b> ").append(escape(value)).append("</span>");
     }
 
-    /** The headline figures: what a reader wants before any chart. */
+    /** Renders the headline latencies at the top of the page. */
     private void cards(final Document document) {
         final List<Result> measured = document.results().stream().filter(result -> result.latency() != null).limit(4).toList();
         if (documents.size() > 1 || measured.isEmpty()) {
@@ -148,7 +147,7 @@ public final class HtmlReport {
             + " to " + ratio.unit().apply(ratio.other().median()) + "</span></td>";
     }
 
-    /** A series has the same colour in every document. */
+    /** Builds the chart's curves, giving a series the same colour in every document. */
     private List<PercentileChart.Series> curves() {
         final List<Result> distinct = new ArrayList<>();
         documents.stream().flatMap(document -> document.results().stream()).filter(result -> result.latency() != null).forEach(result -> {
@@ -224,7 +223,7 @@ public final class HtmlReport {
         return Stream.concat(Latency.KEYS.stream().map(key -> latency == null ? "–" : Figures.nanos(latency.figure(key))), Stream.of(more)).toList();
     }
 
-    /** Of each document, the phase with the slowest operation is unfolded. */
+    /** Renders a collapsible timeline per phase. In each document, the phase with the slowest operation starts expanded. */
     private void timelines() {
         final StringBuilder phases = new StringBuilder();
         for (int i = 0; i < documents.size(); i++) {
@@ -297,7 +296,7 @@ public final class HtmlReport {
         out.append("</dl></div>\n");
     }
 
-    /** keyBytes becomes "key bytes". */
+    /** Converts camel case to lower-case words, such as "keyBytes" to "key bytes". */
     static String words(final String camelCase) {
         return camelCase.replaceAll("([a-z0-9])([A-Z])", "$1 $2").toLowerCase(Locale.ROOT);
     }

@@ -35,9 +35,9 @@ public final class Json {
     }
 
     /**
-     * Reads one document.
+     * Parses one JSON value.
      *
-     * @throws IllegalArgumentException with the position, if the text is not JSON.
+     * @throws IllegalArgumentException if the text is not valid JSON. The message gives the position.
      */
     public static Object read(final String text) {
         try (JsonParser parser = FACTORY.createParser(text.getBytes(StandardCharsets.UTF_8))) {
@@ -51,7 +51,7 @@ public final class Json {
                 }
                 return value;
             } catch (final JsonProcessingException ex) {
-                // What Jackson adds after a colon or in brackets is advice for programmers.
+                // Strip the rest of Jackson's message, which is advice for programmers rather than users.
                 final String reason = ex.getOriginalMessage().split(": | \\([a-z]+ marker|\\R", 2)[0];
                 throw new IllegalArgumentException("not JSON: " + reason + " at character " + parser.currentLocation().getByteOffset(), ex);
             }
@@ -83,20 +83,12 @@ public final class Json {
         };
     }
 
-    /**
-     * Writes a document, indented. Fractions have at most six decimal places; values of other types are written as strings.
-     *
-     * @return JSON text that ends with a line feed.
-     */
+    /** Returns indented JSON that ends with a line feed. Numbers are rounded to six decimal places, and unsupported types are written as strings. */
     public static String write(final Object value) {
         return text(value, INDENTED.createInstance()) + '\n';
     }
 
-    /**
-     * Writes a document on one line.
-     *
-     * @return JSON text without a line feed, safe inside an HTML script element.
-     */
+    /** Returns JSON on one line, without a line feed, escaped so that it is safe inside an HTML script element. */
     public static String writeCompact(final Object value) {
         return text(value, null).replace("</", "<\\/").replace("<!--", "<\\u0021--");
     }
@@ -132,7 +124,7 @@ public final class Json {
         }
     }
 
-    /** A whole number loses its fraction; what is not finite becomes null. */
+    /** Rounds to six decimal places. Returns a {@code Long} for an integral value, and null for NaN or infinity. */
     private static Number rounded(final double exact) {
         final double value = Math.abs(exact) < 1e9 ? Math.round(exact * 1e6) / 1e6 : exact;
         if (value == Math.rint(value) && Math.abs(value) < 1e15) {

@@ -9,22 +9,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A distribution reduced to what reports show: six percentiles in nanoseconds, and the curve between them for the chart.
+ * A latency distribution summarized for reports: six percentiles in nanoseconds, and a finer curve for charts.
  *
- * @param curve points of {percentile, nanoseconds}, ascending; may be empty.
+ * @param curve ascending pairs of percentile and nanoseconds; may be empty.
  */
 public record Latency(long p50, long p90, long p99, long p999, long p9999, long max, List<List<Number>> curve) {
-    /** Names of the percentiles in JSON, in their order. */
+    /** The JSON names of the percentiles, in ascending order. */
     public static final List<String> KEYS = List.of("p50", "p90", "p99", "p99.9", "p99.99", "max");
 
     private static final int TICKS_PER_HALF_DISTANCE = 6;
 
-    /**
-     * Reads a histogram.
-     *
-     * @param histogram of nanoseconds.
-     * @return its percentiles; all 0 when it is empty.
-     */
+    /** Summarizes a histogram of nanoseconds. All percentiles are 0 if it is empty. */
     public static Latency of(final Histogram histogram) {
         final List<List<Number>> curve = new ArrayList<>();
         for (final HistogramIterationValue value : histogram.percentiles(TICKS_PER_HALF_DISTANCE)) {
@@ -40,25 +35,17 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
             curve);
     }
 
-    /**
-     * The six figures in the order of {@link #KEYS}.
-     *
-     * @return nanoseconds.
-     */
+    /** Returns the six percentiles in nanoseconds, in the order of {@link #KEYS}. */
     public List<Long> figures() {
         return List.of(p50, p90, p99, p999, p9999, max);
     }
 
-    /** One of the figures, by its name in {@link #KEYS}. */
+    /** Returns the percentile with the given name from {@link #KEYS}. */
     public long figure(final String key) {
         return figures().get(KEYS.indexOf(key));
     }
 
-    /**
-     * The six figures by name.
-     *
-     * @return a new map in the order of {@link #KEYS}.
-     */
+    /** Returns the six percentiles as a new map, in the order of {@link #KEYS}. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         final List<Long> figures = figures();
@@ -69,10 +56,10 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
     }
 
     /**
-     * Reads what {@link #toJson} wrote.
+     * Parses the output of {@link #toJson}.
      *
-     * @param curve the points, or null.
-     * @throws IllegalArgumentException if a figure is missing.
+     * @param curve the JSON array of curve points, or null.
+     * @throws IllegalArgumentException if a percentile is missing.
      */
     public static Latency fromJson(final Map<String, Object> json, final Object curve) {
         final List<List<Number>> points = new ArrayList<>();

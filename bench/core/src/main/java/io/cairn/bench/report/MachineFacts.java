@@ -12,9 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Where a benchmark ran: what a reader needs to judge its figures. Nothing that names a person or a host.
- */
+/** Describes the machine on which a benchmark ran, so that readers can interpret the results. Omits anything that identifies a user or host. */
 public final class MachineFacts {
     private static final double LOAD_AVERAGE_BEFORE = loadAverage();
 
@@ -22,9 +20,9 @@ public final class MachineFacts {
     }
 
     /**
-     * Looks at the machine.
+     * Collects facts about the hardware, operating system, JVM and system load.
      *
-     * @param directory whose file system is of interest, or null.
+     * @param directory the data directory whose file system type is reported, or null.
      */
     public static Map<String, Object> of(final Path directory) {
         final Map<String, Object> facts = new LinkedHashMap<>();
@@ -42,11 +40,7 @@ public final class MachineFacts {
         return facts;
     }
 
-    /**
-     * Type of the file system under a directory.
-     *
-     * @return such as {@code ext4}.
-     */
+    /** Returns the type of the directory's file system, such as {@code ext4}, or "unknown". */
     public static String fileSystem(final Path directory) {
         try {
             return Files.getFileStore(directory).type();
@@ -55,11 +49,7 @@ public final class MachineFacts {
         }
     }
 
-    /**
-     * What the load average of the last minute says against trusting this run.
-     *
-     * @return a sentence, or null when the machine was quiet before it.
-     */
+    /** Returns a warning if the one-minute load average before the run exceeded the number of cores, and otherwise null. */
     public static String busyBefore() {
         final int cores = Runtime.getRuntime().availableProcessors();
         return cores >= LOAD_AVERAGE_BEFORE ? null :

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws latency by percentile as SVG: percentiles on an axis of nines (each step to the right is ten times rarer), time on a logarithmic axis, floors
- * as dashed reference curves. Colours come from the page's style sheet, so that light and dark are one drawing.
+ * Draws latency by percentile as SVG. Each step on the x axis adds a nine (90 %, 99 %, 99.9 %), the y axis is logarithmic, and baselines are dashed.
+ * Colours come from the page's style sheet, so one drawing serves both the light and the dark theme.
  */
 final class PercentileChart {
     private static final int WIDTH = 1000;
@@ -24,7 +24,7 @@ final class PercentileChart {
     private static final double NINES_MIN = 4;
     private static final double NINES_MAX = 7;
 
-    /** One curve: what it is called, its points, the style classes that colour it. */
+    /** One curve of the chart, with its label, CSS classes, latencies and sample count. */
     record Series(String label, String styleClass, Latency latency, long count) {
     }
 
@@ -58,7 +58,7 @@ final class PercentileChart {
         highLog = Math.max(lowLog + 1, Math.ceil(Math.log10(high) * 4) / 4);
     }
 
-    /** Points of the curve; a document without them gets the six figures. */
+    /** Returns the curve's points, or the six standard percentiles if the document has no curve. */
     private static List<List<Number>> pointsOf(final Series one) {
         if (!one.latency().curve().isEmpty()) {
             return one.latency().curve();
@@ -158,7 +158,7 @@ final class PercentileChart {
         labels.add(new Label(one.label(), one.styleClass(), lastX, lastY));
     }
 
-    /** Names at the right of the plot, pushed apart so that none covers another. */
+    /** Draws the curves' labels to the right of the plot, spaced so that they do not overlap. */
     private void drawLabels(final List<Label> labels) {
         final List<Label> sorted = new ArrayList<>(labels);
         sorted.sort(Comparator.comparingDouble(Label::wantedY));

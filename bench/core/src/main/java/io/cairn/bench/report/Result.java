@@ -7,15 +7,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * One measured series: an operation driven in one way.
+ * The measurements of one series, which is one operation under one load pattern.
  *
- * @param operation                   what was done, such as {@code put}.
- * @param mode                        {@code open} or {@code closed}, or what a micro benchmark measured.
- * @param rate                        operations per second that were asked for; null in a closed loop.
- * @param achievedRate                operations per second that were answered.
- * @param latency                     distribution, or null where none was recorded.
- * @param allocatedBytesPerOperation  bytes on the Java heap, all threads together; null where it was not measured.
- * @param more                        further fields of the JSON, by name.
+ * @param operation the operation's name, such as {@code put}.
+ * @param mode {@code open} or {@code closed} for the type of loop, or the JMH mode of a microbenchmark.
+ * @param rate the target rate in operations per second, or null in a closed loop.
+ * @param achievedRate completed operations per second.
+ * @param latency the latency distribution, or null if none was recorded.
+ * @param allocatedBytesPerOperation heap allocation summed over all threads, or null if it was not measured.
+ * @param more additional JSON fields.
  */
 public record Result(
     String operation,
@@ -27,14 +27,10 @@ public record Result(
     Double allocatedBytesPerOperation,
     Map<String, Object> more) {
 
-    /** Field of {@link #more} that tells series of one operation and mode apart, such as "while a snapshot runs". */
+    /** Field of {@link #more} that distinguishes series with the same operation and mode, with a value such as "during a snapshot". */
     public static final String VARIANT = "variant";
 
-    /**
-     * A name for tables and charts.
-     *
-     * @return operation, mode, and rate or window.
-     */
+    /** Returns the display name for tables and charts: operation, mode, rate or in-flight count, and variant. */
     public String label() {
         final StringBuilder label = new StringBuilder(operation);
         if (rate != null) {
@@ -50,21 +46,17 @@ public record Result(
         return label.toString();
     }
 
-    /** Whether this is a score of a micro benchmark: a time or a rate with an error, no distribution of single operations. */
+    /** Returns true if this is a microbenchmark score (a time or rate with an error margin) rather than a latency distribution. */
     public boolean isScored() {
         return more.get("score") instanceof Number;
     }
 
-    /**
-     * Identity of the series across runs and documents.
-     *
-     * @return operation, mode and variant.
-     */
+    /** Returns the key that identifies this series across runs and documents: operation, mode, variant and in-flight count. */
     public String key() {
         return operation + '/' + mode + '/' + more.getOrDefault(VARIANT, "") + '/' + more.getOrDefault("inFlight", "");
     }
 
-    /** Whether the other result measures the same thing at the same rate. */
+    /** Returns true if the other result has the same {@link #key} and target rate. */
     boolean isSameSeries(final Result other) {
         return key().equals(other.key()) && Objects.equals(rate, other.rate);
     }
@@ -73,17 +65,13 @@ public record Result(
         return new Result(operation, mode, rate, achievedRate, count, latency, allocatedBytesPerOperation, fields);
     }
 
-    /** @return a finding if an open loop fell short of its rate; otherwise nothing. */
+    /** Returns a warning if an open loop achieved less than 98 % of its target rate, and otherwise an empty list. */
     public List<String> shortfall() {
         return rate == null || achievedRate >= 0.98 * rate ? List.of() :
             List.of(label() + ": only " + Figures.count(achievedRate) + "/s were achieved, so latency is mostly queueing");
     }
 
-    /**
-     * As in a document.
-     *
-     * @param isWithCurve whether the points of the chart are included.
-     */
+    /** Returns the JSON fields of this result, including the chart's curve if {@code isWithCurve} is true. */
     public Map<String, Object> toJson(final boolean isWithCurve) {
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("operation", operation);
@@ -100,11 +88,7 @@ public record Result(
         return json;
     }
 
-    /**
-     * Reads what {@link #toJson} wrote.
-     *
-     * @param json one item of {@code results}.
-     */
+    /** Parses the output of {@link #toJson}. */
     public static Result fromJson(final Map<String, Object> json) {
         final Map<String, Object> more = new LinkedHashMap<>(json);
         more.keySet().removeAll(new TreeMap<>(new Result("", "", null, 0, 0, null, null, Map.of()).toJson(false)).keySet());

@@ -6,19 +6,19 @@ import java.util.TreeMap;
 import java.util.function.DoubleFunction;
 import java.util.stream.DoubleStream;
 
-/** One figure over several runs. */
+/** The median, minimum and maximum of one metric over several runs. */
 public record Spread(double median, double min, double max) {
     /**
-     * Summarises runs.
+     * Summarizes one metric over the runs of a series.
      *
-     * @param runs   of one series, at least one.
+     * @param runs the results of one series; must not be empty.
      * @param figure {@link Summary#RATE}, one of {@link Latency#KEYS}, or a numeric field of {@link Result#more}.
      */
     public static Spread of(final List<Result> runs, final String figure) {
         return of(runs.stream().mapToDouble(run -> value(run, figure)));
     }
 
-    /** The same for one value of each run. */
+    /** Summarizes a stream with one value per run. */
     public static Spread of(final DoubleStream runs) {
         final double[] values = runs.sorted().toArray();
         return new Spread((values[(values.length - 1) / 2] + values[values.length / 2]) / 2, values[0], values[values.length - 1]);
@@ -31,12 +31,12 @@ public record Spread(double median, double min, double max) {
         return Summary.RATE.equals(figure) ? run.achievedRate() : ((Number) run.more().get(figure)).doubleValue();
     }
 
-    /** Whether the ranges share a value, so that the runs do not show a difference. */
+    /** Returns true if the two ranges overlap, in which case the runs show no significant difference. */
     public boolean overlaps(final Spread other) {
         return min <= other.max && other.min <= max;
     }
 
-    /** Both ranges in the given unit, and whether they overlap. */
+    /** Formats both ranges in the given unit, and notes a tie if they overlap. */
     public String rangesAgainst(final Spread other, final DoubleFunction<String> unit) {
         return range(unit) + " against " + other.range(unit) + (overlaps(other) ? ": a tie, runs overlap" : "");
     }
@@ -45,7 +45,6 @@ public record Spread(double median, double min, double max) {
         return unit.apply(min) + " – " + unit.apply(max);
     }
 
-    /** As in a document. */
     public Map<String, Object> toJson() {
         return new TreeMap<>(Map.of("median", median, "min", min, "max", max));
     }

@@ -6,22 +6,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Median, lowest and highest over the runs of one series, for each percentile and the rate.
+ * The median, minimum and maximum of each percentile and of the rate, over all runs of one series.
  *
- * @param sample one of the results, for its names.
- * @param spreads by figure: the names of {@link Latency#KEYS} if the series has latencies, and {@link #RATE}.
+ * @param sample any result of the series, used for its labels.
+ * @param spreads the metrics by name: {@link #RATE}, and {@link Latency#KEYS} if the series has latencies.
  */
 public record Summary(Result sample, Map<String, Spread> spreads) {
-    /** Name of the rate among the figures. */
+    /** Name of the metric for the achieved rate. */
     public static final String RATE = "achievedRate";
-    /** Field of {@link Result#more}, and a figure if every run has it: processor time of the process divided by elapsed time. */
+    /** Field of {@link Result#more} that holds the process's CPU time divided by elapsed time. It is summarized if every run has it. */
     public static final String CORES = "cores";
 
-    /**
-     * Summarises runs; a series is found again by its {@link Result#key}.
-     *
-     * @return one summary for each series, in the order of the first run.
-     */
+    /** Groups the runs' results by {@link Result#key} and returns one summary per series, in the order of the first run. */
     public static List<Summary> of(final List<List<Result>> runs) {
         final Map<String, List<Result>> byKey = new LinkedHashMap<>();
         for (final List<Result> run : runs) {
@@ -44,7 +40,7 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
         return new Summary(series.get(0), spreads);
     }
 
-    /** @return null if the series has no such figure. */
+    /** Returns the spread of the named metric, or null if the series does not have it. */
     public Spread spread(final String figure) {
         return spreads.get(figure);
     }

@@ -8,9 +8,7 @@ import java.util.Map;
 import java.util.function.DoubleFunction;
 import java.util.stream.Stream;
 
-/**
- * A document as a table for a terminal: the series, the floors under them, what follows from it, and where it was measured.
- */
+/** Renders benchmark results as text for a terminal: the environment, the measured series, the baselines and the findings. */
 public final class TextReport {
     private static final List<String> COLUMNS = List.of("50%", "90%", "99%", "99.9%", "99.99%", "max");
     private static final int FIGURE_WIDTH = 10;
@@ -26,20 +24,14 @@ public final class TextReport {
     private TextReport() {
     }
 
-    /**
-     * Renders one document.
-     *
-     * @return lines, each ended by a line feed.
-     */
+    /** Renders one document. Every line ends with a line feed. */
     public static String render(final Document document) {
         return new TextReport().one(document);
     }
 
     /**
-     * Renders several documents against the first: the settings that differ, each series with the same series of the others under it, and the
-     * ratios.
-     *
-     * @return lines, each ended by a line feed.
+     * Renders a comparison against the first document: the settings that differ, each series in all documents, and the ratios. Every line ends with a
+     * line feed.
      */
     public static String compare(final Differences differences) {
         return new TextReport().several(differences);
@@ -229,7 +221,7 @@ public final class TextReport {
         return List.of("  " + label, Figures.seconds(spike.startNs()), Figures.nanos(spike.latencyNs()), spike.cause(), spike.describeOverlaps());
     }
 
-    /** Left-aligned columns. The last cell of a row may be of any length. */
+    /** Appends rows as left-aligned columns. The last cell of a row does not affect column widths. */
     private void columns(final List<List<String>> rows) {
         final int[] widths = new int[rows.stream().mapToInt(List::size).max().orElse(0)];
         for (final List<String> row : rows) {

@@ -6,25 +6,26 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Latency over the time of one phase, the events beside it, and its worst spikes. Times are nanoseconds since the start of the first interval.
+ * The latency of one phase over time, with the concurrent events and the worst latency spikes. Times are nanoseconds since the start of the first
+ * interval.
  *
- * @param worstNs for each interval, the longest latency of the operations that ended in it; 0 if none did.
- * @param meanNs  their mean latency.
- * @param spikes  worst first.
+ * @param worstNs for each interval, the highest latency of the operations that completed in it, or 0 if none did.
+ * @param meanNs for each interval, the mean latency of those operations.
+ * @param spikes the slowest operations, worst first.
  */
 public record Timeline(String label, long intervalNs, List<Long> worstNs, List<Long> meanNs, List<Lane> lanes, List<Spike> spikes) {
     /** The field of {@link Document#more} that lists timelines. */
     public static final String FIELD = "timelines";
-    /** The cause of a spike that no event accounts for. */
+    /** The cause reported for a spike that no recorded event explains. */
     public static final String UNEXPLAINED = "unexplained";
-    /** Faster operations are not spikes: shorter events are not recorded, so nothing could explain them. */
+    /** Minimum latency of a spike. Shorter events are not recorded, so a shorter spike could not be explained. */
     public static final long SPIKE_NS_MIN = 1_000_000;
 
     /**
-     * The events of one kind.
+     * The events of one kind, shown as one row of the timeline.
      *
-     * @param count  of all its events in the phase.
-     * @param events the longest one that began in each interval.
+     * @param count the total number of these events in the phase.
+     * @param events for each interval, the longest event that began in it.
      */
     public record Lane(String name, long count, List<Event> events) {
         Map<String, Object> toJson() {
@@ -36,7 +37,7 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
         }
     }
 
-    /** One event. It may begin before the phase and end after it. */
+    /** One event, such as a GC pause or an fsync. It may begin before the phase and end after it. */
     public record Event(long startNs, long durationNs, String detail) {
         List<Object> toJson() {
             return List.of(startNs, durationNs, detail);
@@ -52,13 +53,13 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
     }
 
     /**
-     * One slow operation.
+     * One slow operation and the events that overlapped it.
      *
-     * @param cause    the name of a lane, or {@link #UNEXPLAINED}.
-     * @param overlaps the cause first, background work last.
+     * @param cause the name of the lane that explains the latency, or {@link #UNEXPLAINED}.
+     * @param overlaps the overlapping events by kind, with the cause first and background work last.
      */
     public record Spike(long startNs, long latencyNs, String cause, List<Overlap> overlaps) {
-        /** Everything that overlapped, on one line. */
+        /** Returns a one-line description of the overlapping events. */
         String describeOverlaps() {
             return overlaps.isEmpty() ? "nothing" : overlaps.stream().map(Overlap::describe).collect(Collectors.joining("; "));
         }
@@ -74,11 +75,11 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
     }
 
     /**
-     * The events of one kind during a spike.
+     * The events of one kind that overlapped a spike.
      *
-     * @param overlapNs    the part of the spike that they cover.
-     * @param detail       of the longest.
-     * @param isBackground true if the operation did not wait for them.
+     * @param overlapNs how much of the spike these events cover.
+     * @param detail the description of the longest of these events.
+     * @param isBackground true if the operation did not wait for these events.
      */
     public record Overlap(String name, long count, long overlapNs, String detail, boolean isBackground) {
         String describe() {
@@ -97,15 +98,14 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
     }
 
     /**
-     * The timelines of a document; none if it was recorded without them.
+     * Returns the document's timelines, or an empty list if none were recorded.
      *
-     * @throws IllegalArgumentException if one is malformed.
+     * @throws IllegalArgumentException if a timeline is malformed.
      */
     public static List<Timeline> of(final Document document) {
         return objects(document.more().get(FIELD)).stream().map(Timeline::fromJson).toList();
     }
 
-    /** As in a document. */
     public Map<String, Object> toJson() {
         return object("label", label, "intervalNs", intervalNs, "worstNs", worstNs, "meanNs", meanNs,
             "lanes", lanes.stream().map(Lane::toJson).toList(), "spikes", spikes.stream().map(Spike::toJson).toList());

@@ -71,7 +71,7 @@ final class TimelineChart {
         return Figures.nanos(nanos).replaceFirst("(\\.\\d*[1-9])0+ |\\.0+ ", "$1 ");
     }
 
-    /** The line bridges idle intervals, but breaks where an operation waited through them: a stall is a gap followed by a peak. */
+    /** Draws a latency line. The line continues across idle intervals but breaks across a stall, which thus appears as a gap followed by a peak. */
     private void drawLatency(final String styleClass, final List<Long> latenciesNs) {
         final StringBuilder path = new StringBuilder();
         int previous = -1;
@@ -106,7 +106,7 @@ final class TimelineChart {
             Math.max(EVENT_WIDTH_MIN, x((double) startNs + durationNs) - x), height, title.isEmpty() ? "" : Html.tags("title", List.of(title)));
     }
 
-    /** The worst is drawn last, on top of its neighbours. */
+    /** Draws the spike markers, the worst one last so that it is on top. */
     private void drawSpikes() {
         for (int i = timeline.spikes().size() - 1; i >= 0; i--) {
             final Timeline.Spike spike = timeline.spikes().get(i);
@@ -117,7 +117,7 @@ final class TimelineChart {
         }
     }
 
-    /** The spikes as a table, numbered and coloured as in the drawing. */
+    /** Returns an HTML table of the spikes, with the same numbers and colours as the chart. */
     String spikeTable() {
         if (timeline.spikes().isEmpty()) {
             return "<p class=\"note\">No operation took " + tick(Timeline.SPIKE_NS_MIN) + " or longer.</p>\n";

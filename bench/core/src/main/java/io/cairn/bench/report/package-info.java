@@ -1,2 +1,2 @@
-/** The reports of a run: text table, JSON, self-contained HTML page, HdrHistogram files. */
+/** Benchmark results and their output formats: text table, JSON, self-contained HTML page and HdrHistogram files. */
 package io.cairn.bench.report;
