@@ -12,13 +12,16 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the cause of one slow operation among the events that overlap it. Each moment of its latency goes to one event that it can have waited
- * for, in the order of {@link EventKind}. The kind with the most time is the cause, provided that such events cover half of the latency.
+ * Infers the cause of one slow operation from the events that overlap it. Each moment of its latency is charged to one event that could have blocked
+ * it, with priority in the order of {@link EventKind}. The kind with the most time is the cause, provided that blocking events cover at least half of
+ * the latency.
  */
 final class Attribution {
-    /** The error allowed between the times of an event and of an operation. */
+    /** Tolerated clock error between event timestamps and operation timestamps. */
     private static final long SLACK_NS = 200_000;
-    /** An event inside a wait that is this many times longer did not prolong it: the disk does not stop for a short GC pause. */
+    /**
+     * An event is ignored if it lies within an I/O or stall that is this many times longer. For example, a short GC pause does not prolong an fsync.
+     */
     private static final int MINOR_FACTOR = 4;
 
     private final long startNs;
@@ -31,12 +34,12 @@ final class Attribution {
         this.endNs = endNs;
     }
 
-    /** @param isOnPath false for I/O that the operations of this phase never wait for. */
+    /** Considers an event as a possible cause. {@code isOnPath} is false for I/O that this phase's operations never wait for. */
     void add(final Span span, final boolean isOnPath) {
         if (span.overlaps(startNs, endNs)) {
             final boolean canBlock = switch (span.kind().effect) {
                 case PAUSE, STALL -> true;
-                // An operation that was answered before the I/O ended did not wait for it.
+                // An operation that completed before the I/O ended cannot have waited for it.
                 case IO -> isOnPath && span.endNs() <= endNs + SLACK_NS;
                 case BACKGROUND -> false;
             };
@@ -55,7 +58,7 @@ final class Attribution {
         return new Timeline.Spike(startNs - originNs, endNs - startNs, isExplained ? ranked.get(0).label : Timeline.UNEXPLAINED, overlaps);
     }
 
-    /** The time of each kind that no earlier kind covers. */
+    /** Returns the time charged to each kind of event, excluding time already charged to a kind with higher priority. */
     private Map<EventKind, Long> shares() {
         final Predicate<Span> isMinor = blocking.stream().filter(span -> span.kind().effect != Effect.PAUSE)
             .max(Comparator.comparingLong(Span::durationNs)).map(Attribution::isMinorWithin).orElse(span -> false);
@@ -82,7 +85,7 @@ final class Attribution {
         return new Timeline.Overlap(longest.kind().label, spans.size(), coveredNs(spans), longest.detail(), isBackground);
     }
 
-    /** The length of the union. */
+    /** Returns the total time covered by the spans, counting overlaps once. */
     private static long coveredNs(final List<Span> spans) {
         long totalNs = 0;
         long reachedNs = Long.MIN_VALUE;

@@ -25,29 +25,29 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Shows whether a long run drifts. A thread samples memory, file descriptors and disk use, and {@link #findings} gives their ranges and the latency
- * for each sixth of the run.
+ * Detects leaks and slowdowns in a long run. A background thread samples memory, file descriptors and disk use. {@link #findings} reports their
+ * ranges and the latency for each sixth of the run.
  */
 public final class Drift implements AutoCloseable {
-    /** A shorter run has too few snapshots in each period. */
+    /** Minimum run length for a drift report. In a shorter run, each period contains too few snapshots to be comparable. */
     public static final long RUN_NS_MIN = TimeUnit.MINUTES.toNanos(10);
     private static final int PERIODS = 6;
     private static final long SAMPLE_SECONDS = 2;
     private static final Pattern RESIDENT = Pattern.compile("RssAnon:\\s*(\\d+) kB");
 
-    /** @param memoryBytes resident and not backed by a file: heap, page cache and native memory. */
+    /** One sample of resource use. {@code memoryBytes} is anonymous resident memory: the heap, the engine's page cache and other native memory. */
     record Sample(long timeNs, long memoryBytes, long descriptors, long diskBytes) {
     }
 
     private final List<Sample> samples = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "drift-sampler"));
 
-    /** Begins to sample this process and the store's directory. */
+    /** Starts sampling this process and the size of the store's directory. */
     public Drift(final Path directory) {
         sampler.scheduleAtFixedRate(() -> sample(directory).ifPresent(samples::add), 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Empty if a file was deleted during the walk, or without {@code /proc}. */
+    /** Takes one sample. Returns empty if {@code /proc} is unavailable or a file was deleted while the directory was being measured. */
     static Optional<Sample> sample(final Path directory) {
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
             final Matcher resident = RESIDENT.matcher(Files.readString(Path.of("/proc/self/status"), StandardCharsets.ISO_8859_1));
@@ -59,9 +59,9 @@ public final class Drift implements AutoCloseable {
     }
 
     /**
-     * One line for each period.
+     * Returns one report line for each sixth of the run.
      *
-     * @param traces of the run, one for each thread of the load.
+     * @param traces the run's latency traces, one per load thread.
      */
     public List<String> findings(final String label, final List<LatencyTrace> traces) {
         return findings(label, LatencyTrace.merge(traces), samples);

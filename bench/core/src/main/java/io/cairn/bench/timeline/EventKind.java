@@ -1,6 +1,9 @@
 package io.cairn.bench.timeline;
 
-/** The lanes of a timeline. Where events coincide, the time goes to the kind that is declared first: a GC pause inside an fsync is a GC pause. */
+/**
+ * The kinds of event on a timeline, one lane each. Time in which events overlap is charged to the kind declared first, so a GC pause during an fsync
+ * counts as a GC pause.
+ */
 enum EventKind {
     GC_PAUSE("GC pause", null, Effect.PAUSE),
     SAFEPOINT("safepoint", null, Effect.PAUSE),
@@ -18,11 +21,11 @@ enum EventKind {
     enum Effect {
         /** Stops every thread. */
         PAUSE,
-        /** Blocks one thread, and the operations that depend on it until it ends. */
+        /** Blocks one thread, and every operation that depends on that thread, until the I/O completes. */
         IO,
-        /** Holds operations back while it lasts. */
+        /** Delays operations for as long as the event lasts. */
         STALL,
-        /** Competes for cores and the disk, but no operation waits for it. */
+        /** Competes for CPU and disk, but blocks no operation. */
         BACKGROUND
     }
 

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Selects the JFR events of a timeline, and reads them back on the clock of {@link System#nanoTime}. Only pauses are held in memory: a long run may
- * have millions of slow fsyncs and page reads.
+ * Enables the JFR events that a timeline needs, and reads them back with timestamps converted to {@link System#nanoTime}. Only pauses are held in
+ * memory; other events are streamed, because a long run may have millions of slow fsyncs and page reads.
  */
 final class FlightEvents {
     private static final String GC_PAUSE = "jdk.GCPhasePause";
@@ -36,7 +36,7 @@ final class FlightEvents {
     private static final Map<String, EventKind> KINDS = Arrays.stream(EventKind.values()).filter(kind -> kind.eventName != null)
         .collect(Collectors.toMap(kind -> kind.eventName, kind -> kind));
 
-    /** What to add to JFR's time to get nanoTime, by JFR's time. The clocks drift apart, and JFR's may step between chunks. */
+    /** Offsets from JFR time to nanoTime, keyed by JFR time. One offset is not enough, because the clocks drift and JFR's may jump between chunks. */
     private final NavigableMap<Long, Long> clockOffsets = new TreeMap<>();
     private final List<Span> delays = new ArrayList<>();
     private final Map<Long, String> collectionDetails = new HashMap<>();
@@ -47,7 +47,7 @@ final class FlightEvents {
     }
 
     static void enable(final Recording recording) {
-        // Events of the class library, such as every file write, are on by default, and allocate on the threads that are measured.
+        // Disable all events first. JDK library events such as file writes are on by default, and would allocate on the measured threads.
         FlightRecorder.getFlightRecorder().getEventTypes().forEach(type -> recording.disable(type.getName()));
         KINDS.keySet().forEach(name -> recording.enable(name).withoutStackTrace());
         recording.enable(EventKind.COMPILATION.eventName).withThreshold(COMPILATION_MIN);
@@ -57,7 +57,7 @@ final class FlightEvents {
         }
     }
 
-    /** Passes on every event of the file, in no particular order. */
+    /** Reads a recording and passes every event to the consumer, in no particular order. */
     static void read(final Path file, final Consumer<Span> consumer) throws IOException {
         final FlightEvents events = new FlightEvents();
         forEach(file, events::readContext);

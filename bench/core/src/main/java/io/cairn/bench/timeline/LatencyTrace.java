@@ -4,10 +4,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Latency over time in fixed memory: for each interval, the count, total latency and slowest of the operations that ended in it. Intervals start at
- * about a millisecond and double whenever the run outgrows them. They are aligned to multiples of their length, so traces merge exactly.
+ * Records latency over time in fixed memory. Each interval holds the count, total latency and highest latency of the operations that completed in it.
+ * The interval length starts at about 1 ms and doubles whenever the run outgrows the arrays. Intervals are aligned to multiples of their length, so
+ * traces merge exactly.
  *
- * <p>Owned by one thread, which records in the order of completion. Allocates nothing after construction.
+ * <p>Owned by one thread, which records operations in completion order. Does not allocate after construction.
  */
 public final class LatencyTrace {
     static final int INTERVALS_MAX = 1024;
@@ -23,10 +24,10 @@ public final class LatencyTrace {
     private long threadId;
 
     /**
-     * Records one operation. Both times are those of {@link System#nanoTime}.
+     * Records one operation. Both times are {@link System#nanoTime} values.
      *
-     * @param startNs when it was due, or sent in a closed loop.
-     * @param endNs   when it was answered.
+     * @param startNs the scheduled time in an open loop, or the send time in a closed loop.
+     * @param endNs the time at which the reply arrived.
      */
     public void record(final long startNs, final long endNs) {
         if (length == 0) {
@@ -37,7 +38,7 @@ public final class LatencyTrace {
         add(fit(endNs), 1, latencyNs, latencyNs, endNs);
     }
 
-    /** Forgets all operations, such as those of a warm-up. */
+    /** Discards all recorded operations, for example after a warm-up. */
     public void reset() {
         Arrays.fill(counts, 0);
         Arrays.fill(totalNs, 0);
@@ -45,7 +46,7 @@ public final class LatencyTrace {
         shift = SHIFT_MIN;
     }
 
-    /** A new trace with the operations of all. */
+    /** Returns a new trace that combines the operations of all given traces. */
     static LatencyTrace merge(final List<LatencyTrace> traces) {
         final List<LatencyTrace> used = traces.stream().filter(trace -> trace.length > 0).toList();
         final LatencyTrace merged = new LatencyTrace();
@@ -61,7 +62,7 @@ public final class LatencyTrace {
         return merged;
     }
 
-    /** Widens the intervals until the time falls into one, and returns its index. */
+    /** Returns the index of the interval that contains the time, first doubling the interval length as often as needed. */
     private int fit(final long timeNs) {
         while ((timeNs >> shift) - (firstNs >> shift) >= INTERVALS_MAX) {
             widen();
@@ -95,7 +96,7 @@ public final class LatencyTrace {
         length = Math.max(length, index + 1);
     }
 
-    /** The number of intervals up to the last one with an operation. */
+    /** Returns the number of intervals up to and including the last non-empty one. */
     int length() {
         return length;
     }
@@ -104,12 +105,12 @@ public final class LatencyTrace {
         return 1L << shift;
     }
 
-    /** The start of the first interval. */
+    /** Returns the start time of the first interval. */
     long originNs() {
         return firstNs >> shift << shift;
     }
 
-    /** The thread that recorded. */
+    /** Returns the id of the thread that recorded this trace. */
     long threadId() {
         return threadId;
     }

@@ -8,13 +8,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A thread that sleeps for a millisecond at a time and emits a JFR event when it wakes late, as jHiccup does. It cannot tell who delayed it:
- * {@link Pauses} subtracts the JVM's own pauses. Its events also relate JFR's clock to {@link System#nanoTime}, so it emits one at least every
- * 100 ms. Allocates nothing in steady state.
+ * Detects process pauses as jHiccup does: a thread sleeps for 1 ms at a time and emits a JFR event if it wakes late. {@link Pauses} later subtracts
+ * the JVM's own pauses to find those of the host. The events also map JFR's clock to {@link System#nanoTime}, so one is emitted at least every 100
+ * ms. Does not allocate in steady state.
  */
 final class PauseDetector implements AutoCloseable {
     static final String EVENT_NAME = "io.cairn.bench.Wakeup";
-    /** A shorter delay is the timer's usual error. */
+    /** Minimum wake-up delay that counts as a pause. Shorter delays are normal timer inaccuracy. */
     static final long LATE_NS_MIN = 500_000;
 
     private static final long SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -25,13 +25,13 @@ final class PauseDetector implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "pause-detector");
     private volatile boolean isRunning = true;
 
-    /** All fields are values of {@link System#nanoTime}. */
+    /** The JFR event for one wake-up of the detector thread. All fields are {@link System#nanoTime} values. */
     @Name(EVENT_NAME)
     @StackTrace(false)
     static final class Wakeup extends Event {
         long dueNs;
         long wokeNs;
-        /** Read between the event's start and end, so the event's duration bounds the error between the clocks. */
+        /** Read between the event's begin and end, so the event's duration bounds the error of the clock mapping. */
         long clockNs;
     }
 
@@ -61,7 +61,7 @@ final class PauseDetector implements AutoCloseable {
         }
     }
 
-    /** Returns once the last pause has been emitted. */
+    /** Stops the detector thread and waits until it has emitted its last event. */
     @Override
     public void close() {
         isRunning = false;

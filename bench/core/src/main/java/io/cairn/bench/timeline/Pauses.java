@@ -6,15 +6,17 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Divides the time in which threads stood still among GC pauses, other safepoints and the host, so that no moment is counted twice. */
+/** Classifies process pauses as GC pauses, other safepoints or host pauses, so that no time is counted twice. */
 final class Pauses {
     private Pauses() {
     }
 
     /**
-     * @param safepoints  each from the request to stop until the end of its operation.
-     * @param collections the pauses of the collector. One inside a safepoint makes all of it a GC pause.
-     * @param delays      of the {@link PauseDetector}. What the JVM does not account for is a host pause.
+     * Returns the classified, non-overlapping pauses.
+     *
+     * @param safepoints each safepoint, from the request to stop until the end of its VM operation.
+     * @param collections the collector's pauses. A safepoint that contains one counts entirely as a GC pause.
+     * @param delays the late wake-ups seen by {@link PauseDetector}. Time not covered by a JVM pause counts as a host pause.
      */
     static List<Span> classify(final List<Span> safepoints, final List<Span> collections, final List<Span> delays) {
         final NavigableMap<Long, Span> jvm = new TreeMap<>();

@@ -1,10 +1,10 @@
 package io.cairn.bench.timeline;
 
 /**
- * An event on the clock of {@link System#nanoTime}.
+ * An event with start and end times from {@link System#nanoTime}.
  *
- * @param threadId   of the Java thread that emitted it, or -1.
- * @param threadName of that thread, or empty.
+ * @param threadId the id of the Java thread that emitted the event, or -1.
+ * @param threadName the name of that thread, or an empty string.
  */
 record Span(EventKind kind, long startNs, long endNs, String detail, long threadId, String threadName) {
     Span(final EventKind kind, final long startNs, final long endNs, final String detail) {

@@ -13,11 +13,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Builds the timeline of one phase: picks its spikes, then takes events in any order and keeps those that the report shows. One thread. */
+/**
+ * Builds the timeline of one phase. It first selects the latency spikes, then accepts events in any order and keeps only those that the report shows.
+ * Not thread-safe.
+ */
 final class TimelineBuilder {
     static final int SPIKES_MAX = 10;
 
-    /** Name prefixes of the engine's threads whose I/O no operation waits for. */
+    /** Name prefixes of the engine's background threads, whose I/O never blocks an operation. */
     private static final List<String> BACKGROUND_THREADS = List.of("cairn-snapshot", "cairn-backup", "cairn-digest", "segment-allocator");
 
     private final String label;
@@ -36,7 +39,7 @@ final class TimelineBuilder {
         pickSpikes();
     }
 
-    /** An operation that overlaps a slower one belongs to the same stall, or to the backlog after it. */
+    /** Selects the slowest operations. An operation that overlaps a slower one is skipped, because it belongs to the same stall or its backlog. */
     private void pickSpikes() {
         final List<Integer> slow = IntStream.range(0, trace.length()).filter(i -> trace.worstNs(i) >= Timeline.SPIKE_NS_MIN).boxed()
             .sorted(Comparator.comparingLong(i -> -trace.worstNs(i))).toList();
@@ -50,7 +53,10 @@ final class TimelineBuilder {
         }
     }
 
-    /** A backlog that drains over several intervals: the operations that link their slowest ones are not kept, so these need not overlap. */
+    /**
+     * Returns true if the interval's slowest operation is part of a backlog that is still draining. The overlap test misses this case, because the
+     * trace keeps only each interval's slowest operation, and those of different intervals may not overlap.
+     */
     private boolean isBacklog(final int interval) {
         return interval > 0 && trace.worstNs(interval - 1) > trace.worstNs(interval)
             && worstStartNs(interval) < trace.originNs() + interval * trace.intervalNs();

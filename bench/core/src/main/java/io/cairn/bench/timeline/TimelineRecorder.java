@@ -13,11 +13,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Records the events of this process with JFR while a benchmark runs, and adds a timeline of each phase to its report. If JFR fails, the report
- * says so and keeps its other results. Owned by one thread.
+ * Records this process's events with JFR during a benchmark and adds a timeline of each phase to the report. If JFR fails, the report gets a warning
+ * instead and keeps its other results. Owned by one thread.
  */
 public final class TimelineRecorder implements AutoCloseable {
-    /** Bounds memory and the size of the report. Beyond it, the phases with the slowest operations are kept. */
+    /** Maximum number of timelines, which bounds memory and report size. The phases with the slowest operations are kept. */
     static final int TIMELINES_MAX = 40;
 
     private final List<TimelineBuilder> builders = new ArrayList<>();
@@ -29,7 +29,7 @@ public final class TimelineRecorder implements AutoCloseable {
     private TimelineRecorder() {
     }
 
-    /** Starts recording. Call it before the warm-up: starting JFR takes a while and discards compiled code. */
+    /** Starts recording. Call this before the warm-up, because starting JFR is slow and deoptimizes compiled code. */
     public static TimelineRecorder start() {
         final TimelineRecorder recorder = new TimelineRecorder();
         try {
@@ -39,23 +39,24 @@ public final class TimelineRecorder implements AutoCloseable {
             recorder.detector = new PauseDetector();
             recorder.detector.start();
         } catch (final IllegalStateException | InternalError ex) {
-            // JFR throws either if the JVM lacks it or it cannot create its repository.
+            // One of these is thrown if the JVM has no JFR, or if JFR cannot create its repository.
             recorder.failure = "JFR did not start (" + ex.getMessage() + ')';
             recorder.close();
         }
         return recorder;
     }
 
-    /** A recorder that does nothing. */
+    /** Returns a recorder that records nothing. */
     public static TimelineRecorder off() {
         return new TimelineRecorder();
     }
 
     /**
-     * Adds a phase that has ended.
+     * Adds a completed phase.
      *
-     * @param waitsForFsync true if its operations are answered only after an fsync. Otherwise an fsync on another thread is background work.
-     * @param traces        one for each thread of the load. They are copied, and can be reset afterwards.
+     * @param waitsForFsync true if the phase's operations are acknowledged only after an fsync. Otherwise, an fsync on another thread counts as
+     *     background work.
+     * @param traces one trace per load thread. They are copied, so the caller may reset them afterwards.
      */
     public void add(final String label, final boolean waitsForFsync, final List<LatencyTrace> traces) {
         if (recording == null) {
@@ -71,7 +72,7 @@ public final class TimelineRecorder implements AutoCloseable {
         }
     }
 
-    /** Ends the recording, and returns the document with the timelines. */
+    /** Stops recording and returns a copy of the document with the timelines added. */
     public Document addTo(final Document document) {
         if (recording == null) {
             return failure == null ? document : document.found("there is no timeline: " + failure);
