@@ -2,28 +2,22 @@ package io.cairn.bench.torture;
 
 import java.util.Locale;
 
-/**
- * What may befall members of a cluster under torture.
- */
+/** The kinds of fault that a torture run can inject. */
 public enum FaultKind {
-    /** SIGKILL. */
+    /** Kills members with SIGKILL and restarts them. */
     KILL,
-    /** SIGSTOP, and SIGCONT later. */
+    /** Freezes members with SIGSTOP and later resumes them with SIGCONT. */
     PAUSE,
-    /** SIGTERM, and a new start. */
+    /** Stops a member cleanly with SIGTERM and restarts it. */
     RESTART,
-    /** Nothing gets from some members to others. */
+    /** Drops all packets on some links between members. */
     PARTITION,
-    /** A share of what members send to each other is lost. */
+    /** Drops a percentage of the packets between members. */
     LOSS,
-    /** No room on the disk of one member. */
+    /** Fills the disk of one member. */
     FULL_DISK;
 
-    /**
-     * As a person writes it.
-     *
-     * @return lower case, with hyphens.
-     */
+    /** Returns the name used on the command line, in lower case with hyphens. */
     public String spelling() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -6,7 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one client asked and was told, and how long it waited at most. Owner: the client's thread; read when that has ended.
+ * Records one client's operations and its longest time without a successful one. Written by the client's thread, and read after that thread has
+ * ended.
  */
 final class HistoryRecorder {
     private final List<Operation> operations = new ArrayList<>();

@@ -15,16 +15,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Does harm to members, drawn from a seed: kills, pauses, orderly restarts, mostly of one at a time, now and then of a majority or of all at once;
- * links cut or losing packets, a disk that is full; and lets all come back after a while that is drawn as well. While links are cut or a disk is
- * full, a member may be killed or paused besides. One thread.
+ * Injects seeded random faults into a cluster and heals each after a random time. The faults are kills, pauses, clean restarts, partitions, packet
+ * loss and a full disk. Kills and pauses usually hit one member, and occasionally a majority; kills may also hit all. A member may also be killed or
+ * paused during a partition, or killed while its disk is full. Not thread-safe.
  */
 public final class Nemesis {
     private static final long QUIET_MIN_MS = 200;
     private static final long QUIET_MAX_MS = 3_000;
     private static final long HARM_MIN_MS = 50;
     private static final long HARM_MAX_MS = 3_000;
-    /** Longer than the timeouts of Aeron, ten seconds. */
+    /** Upper bound of a long fault, chosen to exceed Aeron's ten-second timeouts. */
     private static final long LONG_PAUSE_MAX_MS = 20_000;
     private static final int LONG_PAUSE_ONE_OF = 4;
     private static final int BESIDES_ONE_OF = 3;
@@ -44,13 +44,13 @@ public final class Nemesis {
     private final Map<String, Integer> counts = new LinkedHashMap<>();
 
     /**
-     * Does nothing until {@link #run}.
+     * Creates the nemesis. No fault is injected until {@link #run} is called.
      *
-     * @param members all of the cluster.
-     * @param disk    of one member, that can be filled; null where there is none.
-     * @param diskOf  whose it is.
-     * @param kinds   of harm to draw from.
-     * @param isOver  true when harm must end.
+     * @param members all members of the cluster.
+     * @param disk the fillable disk of one member, or null if there is none.
+     * @param diskOf the id of the member that uses {@code disk}.
+     * @param kinds the kinds of fault to choose from.
+     * @param isOver returns true once fault injection should stop.
      */
     public Nemesis(
         final List<MemberProcess> members,
@@ -91,7 +91,7 @@ public final class Nemesis {
         };
     }
 
-    /** Does harm until it is over; then every member runs. */
+    /** Injects faults until told to stop, then heals all faults. Throws if a member has exited unexpectedly. */
     public void run() {
         while (!isOver.getAsBoolean() && !kinds.isEmpty()) {
             rest(QUIET_MIN_MS, QUIET_MAX_MS);
@@ -173,7 +173,7 @@ public final class Nemesis {
         victim.awaitReady(READY_NS);
     }
 
-    /** Another harm on top of the one that lasts. */
+    /** With a probability of one in three, kills or pauses a member while the current fault is still active. */
     private void besides() {
         if (random.nextInt(BESIDES_ONE_OF) != 0) {
             return;
@@ -220,7 +220,10 @@ public final class Nemesis {
         }
     }
 
-    /** Whoever is killed meanwhile may refuse to start for want of room, and whoever runs may stop; either says so, and starts once there is room. */
+    /**
+     * Fills a member's disk and later frees it. The member may stop, or fail to restart, while the disk is full. It must then report the full disk as
+     * the reason, and start normally once there is space.
+     */
     private void fillDisk() {
         count("full disk");
         final MemberProcess member = members.get(diskOf);
@@ -268,11 +271,7 @@ public final class Nemesis {
         }
     }
 
-    /**
-     * What was done how often.
-     *
-     * @return by kind.
-     */
+    /** Returns how often each kind of fault was injected. */
     public Map<String, Integer> counts() {
         return counts;
     }

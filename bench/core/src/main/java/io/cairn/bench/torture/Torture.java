@@ -31,10 +31,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Tortures a cluster of real processes for a while, then demands that all is well: every acknowledged write there exactly once, the history of all
- * clients linearizable, members alive without help, their digests equal, and a quiet end.
+ * Injects faults into a cluster of real processes under load, and then verifies the outcome. Every acknowledged write must be applied exactly once,
+ * the history must be linearizable, and the members must be alive, have equal digests and shut down cleanly.
  *
- * <p>One thread drives it; each client has one of its own.
+ * <p>One thread controls the run, and each client has its own thread.
  */
 public final class Torture {
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(120);
@@ -54,11 +54,11 @@ public final class Torture {
     private volatile boolean isOver;
 
     /**
-     * What is to be done.
+     * The parameters of a torture run.
      *
-     * @param clients    at the same time.
-     * @param seed       of harm and clients; threads and the machine add chances of their own.
-     * @param directory  gets data and output of the members.
+     * @param clients the number of concurrent clients.
+     * @param seed random seed for faults and client operations. Thread and OS timing still make runs non-deterministic.
+     * @param directory parent of the members' data directories and output files.
      */
     public record Plan(
         int members,
@@ -72,13 +72,13 @@ public final class Torture {
     }
 
     /**
-     * What came of it.
+     * The outcome of a torture run.
      *
-     * @param findings         what is wrong, one line each; empty where all is well.
-     * @param harm             done, by kind.
-     * @param skipped          kinds of harm that cannot be done here, with the reasons.
-     * @param longestSilenceNs the longest time in which one client had no answer.
-     * @param digest           of all members in the end; null where they differ.
+     * @param findings one line per violation; empty if the run passed.
+     * @param harm the number of injected faults, by kind.
+     * @param skipped the kinds of fault that could not be injected on this machine, with the reasons.
+     * @param longestSilenceNs the longest time for which any one client had no successful operation.
+     * @param digest the members' common final digest, or null if their digests differ.
      */
     public record Report(
         List<String> findings,
@@ -89,13 +89,12 @@ public final class Torture {
         long longestSilenceNs,
         String digest) {
 
-        /** Operations with an outcome. */
+        /** Returns the number of operations with the given outcome. */
         public long count(final Outcome outcome) {
             return history.stream().filter(operation -> outcome == operation.outcome()).count();
         }
     }
 
-    /** Prepares. */
     public Torture(final Plan plan, final Consumer<String> progress) {
         this.plan = plan;
         this.progress = progress;
@@ -113,7 +112,7 @@ public final class Torture {
         }
     }
 
-    /** @return null where it is not wanted, or not possible. */
+    /** Mounts a small disk for the member. Returns null if disk-full faults are disabled or mounting fails. */
     private SmallDisk mount(final int member) {
         if (!plan.faults().contains(FaultKind.FULL_DISK)) {
             return null;
@@ -221,7 +220,7 @@ public final class Torture {
             .timeout(Duration.ofNanos(PATIENCE_NS)).bufferLength(BUFFER_LENGTH));
     }
 
-    /** Every key is read once all is quiet: as part of the history, and against what was acknowledged. */
+    /** Reads every key after the faults have ended. Adds the reads to the history, and checks that acknowledged writes were applied exactly once. */
     private void readBack(final MemberProcesses processes) {
         final Set<String> keys = new LinkedHashSet<>();
         final Set<String> acknowledged = new HashSet<>();
@@ -298,7 +297,7 @@ public final class Torture {
         return text;
     }
 
-    /** Members that are told to stop do so, in order. */
+    /** Stops each member with SIGTERM, and reports any that had already exited or does not exit cleanly. */
     private void end(final MemberProcesses processes) {
         for (final MemberProcess member : processes.members()) {
             if (!member.isAlive()) {

@@ -17,12 +17,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * One client of the cluster under torture, on a thread of its own: one operation after the other through a blocking store, drawn from a seed, each
- * recorded.
+ * One client thread of a torture run. It issues seeded random operations one at a time through a blocking store and records each.
  *
- * <p>Registers are put, compared-and-set, deleted and read by all clients; counters are incremented and read by all; and each client increments keys
- * of its own, each exactly once, so that a write that took effect twice, or not at all, shows in the value of its key. Now and then a client leaves
- * and another one takes its place.
+ * <p>All clients put, compare-and-set, delete and read shared registers, and increment and read shared counters. Each client also increments private
+ * keys exactly once each, so a lost or duplicated write shows in the key's value. The client periodically disconnects and opens a new session.
  */
 final class TortureClient implements Runnable {
     static final int REGISTERS = 12;
@@ -69,13 +67,13 @@ final class TortureClient implements Runnable {
         try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
             for (int i = 0; i < OPERATIONS_PER_CLIENT && !isOver.getAsBoolean(); i++) {
                 if (operate(store) != Outcome.OK) {
-                    // What this one still has under way is another process from now on.
+                    // The failed operation may still take effect later, so continue under a new process id in the history.
                     process += clients;
                     LockSupport.parkNanos(PAUSE_NS);
                 }
             }
         } catch (final EngineException | KeyValueException ex) {
-            // No member let it in within its time, or its session could not be closed: the next one tries again.
+            // Connecting timed out or closing the session failed. Retry with a new session.
             LockSupport.parkNanos(PAUSE_NS);
         }
     }
@@ -138,7 +136,7 @@ final class TortureClient implements Runnable {
         return outcome;
     }
 
-    /** Only what says that it never took effect counts as refused. */
+    /** Maps an error status to an outcome. Only a status that guarantees that the operation had no effect counts as refused. */
     private static Outcome outcome(final int status) {
         return switch (status) {
             case ReplyStatus.UNAVAILABLE, ReplyStatus.BACK_PRESSURED, ReplyStatus.NOT_LEADER -> Outcome.REFUSED;
@@ -166,7 +164,7 @@ final class TortureClient implements Runnable {
         return recorder;
     }
 
-    /** @return why this client ended before it was told to, or null. */
+    /** Returns the exception that ended this client prematurely, or null. */
     Throwable failure() {
         return failure;
     }

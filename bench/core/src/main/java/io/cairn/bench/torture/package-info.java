@@ -1,2 +1,2 @@
-/** Real member processes that are killed, paused and restarted while clients record what they asked and what they were told. */
+/** Fault testing of real member processes, which are killed, paused and restarted while clients record a history for the linearizability check. */
 package io.cairn.bench.torture;
