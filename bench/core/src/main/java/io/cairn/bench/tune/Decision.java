@@ -3,16 +3,16 @@ package io.cairn.bench.tune;
 import java.util.List;
 
 /**
- * What became of one setting. Immutable.
+ * The tuning result for one setting. Immutable.
  *
- * @param value    that the setting has from now on.
- * @param evidence for each value that was tried, the present one first; empty where nothing was.
+ * @param value the chosen value.
+ * @param evidence the measurements of each tried value, starting with the current one; empty if none was tried.
  */
 public record Decision(Question question, String value, List<Evidence> evidence) {
     /**
-     * Compares each value with the best so far. One replaces it only where it is clearly better, so what is as fast and comes first wins.
+     * Chooses the best value. A candidate replaces the best so far only if it is clearly faster, so the earlier value wins a tie.
      *
-     * @param evidence for each value, the present one first.
+     * @param evidence the measurements of each value, starting with the current one.
      */
     public static Decision of(final Question question, final List<Evidence> evidence) {
         Evidence best = evidence.get(0);
@@ -24,21 +24,17 @@ public record Decision(Question question, String value, List<Evidence> evidence)
         return new Decision(question, best.value(), evidence);
     }
 
-    /** Leaves a setting that nothing was tried for. */
+    /** Returns a decision that keeps the current value without measuring. */
     public static Decision untried(final Question question) {
         return new Decision(question, question.present(), List.of());
     }
 
-    /** Whether the setting is another one than before. */
+    /** Returns true if the chosen value differs from the original one. */
     public boolean isChanged() {
         return !value.equals(question.present());
     }
 
-    /**
-     * Says what was decided, and why.
-     *
-     * @return a sentence without a full stop.
-     */
+    /** Explains the decision, as a phrase without a final full stop. */
     public String reason() {
         final String remark = question.remark().isEmpty() ? "" : "; " + question.remark();
         if (isChanged()) {

@@ -22,17 +22,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures a value on an embedded engine of its own: puts at a fixed rate, each timed from when it was due. The engines of one question open the same
- * directory one after the other, so all of them find the same state. Owned by the thread that makes the load.
+ * Measures one value of a setting by opening an embedded engine and sending puts in an open loop. All values of a setting reuse the same data
+ * directory, so they start from the same state. Owned by the generator thread.
  */
 public final class EngineTurns implements TuneRun.Turns {
     private static final int KEY_BYTES = 16;
     private static final int LOAD_WINDOW = 1_024;
     private static final long LOAD_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
-    /** Of the state where values are longer than was asked for. */
+    /** Limit on the state size if a setting is measured with longer values than the plan specifies. */
     private static final long LONG_VALUES_BYTES_MAX = 64L << 20;
     private static final long SEED = 1;
-    /** A snapshot in one turn and none in the next would be taken for a difference between their values. */
+    /** The snapshot triggers, which are disabled. A snapshot during only one turn would be mistaken for an effect of the setting. */
     private static final List<String> TRIGGERS = List.of(
         "snapshot.trigger.entries", "snapshot.trigger.bytes", "snapshot.trigger.ratio", "snapshot.trigger.interval");
 
@@ -45,28 +45,20 @@ public final class EngineTurns implements TuneRun.Turns {
     private Question loaded;
     private boolean isCompiled;
 
-    /** Hears of every turn, and of all that it has shown. */
+    /** Receives the start and the outcome of every turn (one measurement of one value). */
     public interface Listener {
-        /**
-         * A turn begins.
-         *
-         * @param run 0 for the warm-up.
-         */
+        /** Called when a turn starts. Run 0 is the warm-up. */
         void onTurn(Question question, String value, int run);
 
-        /**
-         * A recorded turn has ended.
-         *
-         * @param run from 1.
-         */
+        /** Called when a recorded turn has ended. Recorded runs are numbered from 1. */
         void onOutcome(Question question, String value, int run, PhaseOutcome outcome);
     }
 
     /**
-     * Prepares the turns.
+     * Prepares the measurements without opening an engine.
      *
-     * @param profile    that all engines start from.
-     * @param place      an empty directory on the disk in question.
+     * @param profile the base profile of every engine.
+     * @param place an empty directory on the disk to measure.
      */
     public EngineTurns(
         final TunePlan plan, final String profile, final Durability durability, final Path place, final Listener listener) {
@@ -116,7 +108,7 @@ public final class EngineTurns implements TuneRun.Turns {
         return new Sample(latency.getValueAtPercentile(50), latency.getValueAtPercentile(99), cores);
     }
 
-    /** Processor time of all threads but this one, which spins to send in time. */
+    /** Returns the CPU time of all threads except the generator thread, which busy-spins to send on schedule. */
     private long engineTimeNs() {
         return system.getProcessCpuTime() - ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }

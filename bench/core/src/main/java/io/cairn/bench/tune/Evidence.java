@@ -7,23 +7,19 @@ import java.util.Locale;
 import java.util.function.ToLongFunction;
 
 /**
- * All turns of one value. Immutable.
+ * All measurements of one value of a setting. Immutable.
  *
- * @param samples one for each turn, at least one.
+ * @param samples one sample per turn; never empty.
  */
 public record Evidence(String value, List<Sample> samples) {
-    /**
-     * One figure over the turns.
-     *
-     * @param median the middle one; of an even number, halfway between the two in the middle.
-     */
+    /** The median, lowest and highest of one metric over all turns. For an even count, the median is the mean of the middle two. */
     public record Range(long median, long lowest, long highest) {
         static Range of(final List<Sample> samples, final ToLongFunction<Sample> figure) {
             final long[] sorted = samples.stream().mapToLong(figure).sorted().toArray();
             return new Range((sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2, sorted[0], sorted[sorted.length - 1]);
         }
 
-        /** Whether the median is lower by more than what the turns of either value differ among themselves. */
+        /** Returns true if this median is lower than the other by more than the width of either range. */
         boolean isClearlyBelow(final Range other) {
             return other.median - median > Math.max(highest - lowest, other.highest - other.lowest);
         }
@@ -34,35 +30,23 @@ public record Evidence(String value, List<Sample> samples) {
         }
     }
 
-    /**
-     * Median latency.
-     *
-     * @return over the turns.
-     */
+    /** Returns the range of the median latency over all turns. */
     public Range p50() {
         return Range.of(samples, Sample::p50Ns);
     }
 
-    /**
-     * 99th percentile of the latency.
-     *
-     * @return over the turns.
-     */
+    /** Returns the range of the 99th percentile latency over all turns. */
     public Range p99() {
         return Range.of(samples, Sample::p99Ns);
     }
 
-    /** Whether this is clearly faster in one of the two figures, and not clearly slower in the other. */
+    /** Returns true if this value is clearly faster at p50 or p99, and clearly slower at neither. */
     boolean isBetterThan(final Evidence other) {
         final boolean isFaster = p50().isClearlyBelow(other.p50()) || p99().isClearlyBelow(other.p99());
         return isFaster && !other.p50().isClearlyBelow(p50()) && !other.p99().isClearlyBelow(p99());
     }
 
-    /**
-     * The figures on one line.
-     *
-     * @return without the value.
-     */
+    /** Returns p50, p99 and CPU use on one line. */
     public String figures() {
         final double[] cores = samples.stream().mapToDouble(Sample::cores).sorted().toArray();
         return "p50 " + p50() + ", p99 " + p99() + ", " + String.format(Locale.ROOT, "%.2f", cores[cores.length / 2]) + " cores";

@@ -5,36 +5,25 @@ import io.cairn.engine.config.ConfigKey;
 import java.util.List;
 
 /**
- * One setting and what is to be tried for it. Immutable.
+ * A setting to tune and its candidate values. Immutable.
  *
- * @param values     the present one, then the others, those that cost less first; the present one alone where nothing is to be tried.
- * @param valueBytes of the values that are put meanwhile.
- * @param remark     what a reader should know besides, a sentence; empty for nothing.
+ * @param values the current value, followed by the alternatives in order of increasing resource cost. Holds only the current value if the setting is
+ *     not tried.
+ * @param valueBytes the size of the values that are put while this setting is measured.
+ * @param remark a note for the report, or an empty string.
  */
 public record Question(ConfigKey key, List<String> values, int valueBytes, String remark) {
-    /**
-     * The value before.
-     *
-     * @return as written in a configuration.
-     */
+    /** Returns the setting's current value, as written in a configuration file. */
     public String present() {
         return values.get(0);
     }
 
-    /**
-     * The same with nothing to try.
-     *
-     * @return another question.
-     */
+    /** Returns a copy without alternative values, with the reason as its remark. */
     public Question closed(final String reason) {
         return new Question(key, List.of(present()), valueBytes, reason);
     }
 
-    /**
-     * Whether there is anything to compare.
-     *
-     * @return false where the present value stays anyway.
-     */
+    /** Returns true if there are alternative values to compare with the current one. */
     public boolean isOpen() {
         return values.size() > 1;
     }

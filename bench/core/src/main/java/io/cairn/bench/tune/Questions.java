@@ -13,16 +13,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Which settings are tried, with which values: those that make a difference on this machine, at this durability and rate.
- */
+/** Selects the settings and values that are worth trying on this machine, at the given durability and rate. */
 public final class Questions {
     private static final List<ThreadingMode> THREADINGS =
         List.of(ThreadingMode.CALLERS, ThreadingMode.SINGLE, ThreadingMode.SHARED, ThreadingMode.DEDICATED);
-    /** One for the load, one for the engine; a thread that never rests wants one more. */
+    /** Spinning idle strategies are tried only with more cores than this, because the generator and the engine already need one each. */
     private static final int FEW_CORES = 2;
     private static final List<String> RESTLESS = List.of("yield", "busy-spin");
-    /** Longer values would measure how fast the disk writes, and not whether a segment was ready. */
+    /** Largest value size used to fill segments. Larger values would measure disk bandwidth instead of segment preallocation. */
     private static final int FILLING_VALUE_BYTES_MAX = 8 << 10;
 
     private final EffectiveConfiguration configuration;
@@ -38,10 +36,10 @@ public final class Questions {
     }
 
     /**
-     * All settings, in the order in which they are tried.
+     * Returns one question per setting, in the order in which they are tried. A setting that is skipped has no alternative values, and its remark
+     * gives the reason.
      *
-     * @param cores         that the process may use.
-     * @return one question each; some with nothing to try, and the reason.
+     * @param cores the number of cores available to the process.
      */
     public static List<Question> of(final EffectiveConfiguration configuration, final TunePlan plan, final int cores) {
         final Questions questions = new Questions(configuration, plan, cores);
@@ -61,7 +59,7 @@ public final class Questions {
             present == configured ? "" : configuration.text(ConfigKeys.THREADING_MODE) + " is " + present.name().toLowerCase(Locale.ROOT) + " here");
     }
 
-    /** Where one thread cannot force for the others to wait for, single is shared. */
+    /** Resolves the effective threading mode. {@code SINGLE} behaves like {@code SHARED} unless the durability is {@code group}. */
     private ThreadingMode comesTo(final ThreadingMode mode) {
         final ThreadingMode choice = ThreadChoice.of(mode, durability, cores, false, true);
         return choice == ThreadingMode.SINGLE && durability != Durability.GROUP ? ThreadingMode.SHARED : choice;
@@ -88,7 +86,7 @@ public final class Questions {
             isAuto ? "auto is pwrite where durability=group" : "");
     }
 
-    /** How many are ready shows only while segments fill, so the values are as long as that takes. */
+    /** Preallocation matters only when segments fill up, so this setting is measured with values large enough to fill a segment in every turn. */
     private Question segmentsAhead() {
         final long segmentBytes = configuration.sizeBytes(ConfigKeys.WAL_SEGMENT_SIZE);
         final double puts = Math.max(1, plan.rate() * (double) plan.durationNs() / TimeUnit.SECONDS.toNanos(1));

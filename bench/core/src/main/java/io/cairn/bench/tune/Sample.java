@@ -1,10 +1,9 @@
 package io.cairn.bench.tune;
 
 /**
- * What one turn of one value has shown.
+ * The result of one turn, which measures one value of a setting.
  *
- * @param p99Ns 99th percentile of it.
- * @param cores that the engine took: processor time for each time that went by, without the thread that makes the load.
+ * @param cores the engine's CPU time divided by elapsed time, excluding the generator thread.
  */
 public record Sample(long p50Ns, long p99Ns, double cores) {
 }

@@ -1,12 +1,12 @@
 package io.cairn.bench.tune;
 
 /**
- * How long and how hard each value is tried.
+ * The load and duration with which each value of a setting is measured.
  *
- * @param runs       recorded turns of each value.
- * @param durationNs of the recorded part of a turn.
- * @param warmUpNs   of load before it.
- * @param compileNs  of load before the first turn of all, in which the JVM compiles what runs.
+ * @param runs the number of recorded turns per value.
+ * @param durationNs the recorded time of each turn.
+ * @param warmUpNs the unrecorded load at the start of each turn.
+ * @param compileNs the extra load before the very first turn, for JIT compilation.
  */
 public record TunePlan(long rate, int runs, long durationNs, long warmUpNs, long compileNs, int keys, int valueBytes) {
 }

@@ -9,43 +9,36 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tries one setting after the other, each with what the ones before it have come to. The values of one take turns, A B A B, so that what changes on
- * the machine meanwhile meets all of them. One thread.
+ * Tunes settings one at a time, each on top of the values chosen before. A setting's values are measured alternately (A B A B), so that changes in
+ * the machine's speed affect all of them equally. Not thread-safe.
  */
 public final class TuneRun {
     private final int runs;
     private final Turns turns;
     private final Map<String, String> settings = new LinkedHashMap<>();
 
-    /** Measures one value once. */
+    /** Performs one turn: a single measurement of one value of a setting. */
     @FunctionalInterface
     public interface Turns {
         /**
-         * Runs an engine under load.
+         * Runs an engine under load and returns the measurement, or null for the warm-up.
          *
-         * @param settings all of them, by name, with this value.
-         * @param run      0 for the warm-up, from 1 for what counts.
-         * @return what was seen; null for the warm-up.
+         * @param settings all tuned settings by name, including the value under test.
+         * @param run 0 for the warm-up; recorded runs are numbered from 1.
          */
         Sample take(Question question, String value, Map<String, String> settings, int run);
     }
 
-    /**
-     * Prepares a run.
-     *
-     * @param runs recorded turns of each value.
-     */
+    /** Creates a tuner that records {@code runs} turns per value. */
     public TuneRun(final int runs, final Turns turns) {
         this.runs = runs;
         this.turns = turns;
     }
 
     /**
-     * Asks all questions.
+     * Tunes the settings in order and returns one decision for each.
      *
-     * @param questions  in their order.
-     * @param isTimeLeft whether another question may begin.
-     * @return one decision each.
+     * @param isTimeLeft checked before each setting; if it returns false, that setting keeps its current value.
      */
     public List<Decision> decide(final List<Question> questions, final BooleanSupplier isTimeLeft) {
         questions.forEach(question -> settings.put(question.key().name(), question.present()));

@@ -5,7 +5,8 @@ import io.cairn.engine.config.ConfigKeys;
 import java.util.List;
 
 /**
- * The configuration file that comes out: a head that says where the figures are from, then each setting with those of every value that was tried.
+ * Renders the configuration file that {@code tune} writes: a header that describes the environment, then each setting with the measurements of every
+ * tried value.
  */
 public final class TunedFile {
     private final StringBuilder text = new StringBuilder(4096);
@@ -14,12 +15,11 @@ public final class TunedFile {
     }
 
     /**
-     * Renders the file.
+     * Returns the text of the file.
      *
-     * @param head       lines about machine, disk and command.
-     * @param profile    that the settings stand on.
-     * @param decisions  in the order of the file.
-     * @return lines, each ended by a line feed.
+     * @param head comment lines that describe the machine, disk and command.
+     * @param profile the base profile that the settings override.
+     * @param decisions the tuned settings, in output order.
      */
     public static String render(final List<String> head, final String profile, final String durability, final List<Decision> decisions) {
         final TunedFile file = new TunedFile();
@@ -47,7 +47,7 @@ public final class TunedFile {
         text.append(name).append('=').append(value).append("\n\n");
     }
 
-    /** What was typed or read from the machine may hold a line's end, behind which a comment would be a setting. */
+    /** Appends a comment line. Control characters are replaced, because text after an embedded line break would be parsed as a setting. */
     private void comment(final String line) {
         text.append("# ").append(line.replaceAll("\\p{Cntrl}", " ")).append('\n');
     }

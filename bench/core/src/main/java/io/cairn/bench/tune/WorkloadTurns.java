@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Measures a value under a workload file. The store is loaded once, and each turn opens it with its own settings. Snapshots stay on, because they
- * are part of what the workload's application would see. One thread.
+ * Measures one value of a setting under a workload file. The store is loaded once, and each turn reopens it with that turn's settings. Snapshots stay
+ * enabled, because the real application would experience them too. Not thread-safe.
  */
 public final class WorkloadTurns implements TuneRun.Turns {
     private static final long SEED = 1;
@@ -30,21 +30,21 @@ public final class WorkloadTurns implements TuneRun.Turns {
     private final SplittableRandom seeds = new SplittableRandom(SEED);
     private boolean isLoaded;
 
-    /** Hears of every turn and its outcome. */
+    /** Receives the start and the outcome of every turn (one measurement of one value). */
     public interface Listener {
-        /** A turn begins; run 0 is the warm-up. */
+        /** Called when a turn starts. Run 0 is the warm-up. */
         void onTurn(Question question, String value, int run);
 
-        /** A recorded turn has ended. */
+        /** Called when a recorded turn has ended. */
         void onOutcome(Question question, String value, int run, WorkloadOutcome outcome);
     }
 
     /**
-     * Prepares the turns.
+     * Prepares the measurements without opening a store.
      *
-     * @param workload  with a rate, a durability and one number of threads.
-     * @param compileNs of each unrecorded turn, in which the JVM compiles the code that a value uses.
-     * @param place     an empty directory on the disk to measure.
+     * @param workload a workload with a fixed rate, a durability and a single thread count.
+     * @param compileNs the duration of each warm-up turn, which lets the JIT compile the code paths of that value.
+     * @param place an empty directory on the disk to measure.
      */
     public WorkloadTurns(final Workload workload, final long compileNs, final String profile, final Path place, final Listener listener) {
         this.workload = workload;
@@ -54,13 +54,13 @@ public final class WorkloadTurns implements TuneRun.Turns {
         this.listener = listener;
     }
 
-    /** The plan of a workload; the number of runs and the time to compile are those of the defaults. */
+    /** Derives a tuning plan from a workload. The number of runs and the JIT warm-up time come from {@code defaults}. */
     public static TunePlan plan(final Workload workload, final TunePlan defaults) {
         return new TunePlan(workload.rate(), defaults.runs(), workload.durationNs(), workload.warmUpNs(),
             Math.min(defaults.compileNs(), workload.durationNs()), workload.keys(), workload.valueSizes().meanBytes());
     }
 
-    /** As {@link Questions#of}, but a setting that would only matter with longer values than the workload's is not tried. */
+    /** Like {@link Questions#of}, but skips any setting that could only be measured with larger values than the workload writes. */
     public static List<Question> questions(
         final EffectiveConfiguration configuration, final Workload workload, final TunePlan plan, final int cores) {
         final long putRate = Math.round(plan.rate() * workload.mix().share(Mix.Operation.PUT));
