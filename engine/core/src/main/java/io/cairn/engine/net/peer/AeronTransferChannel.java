@@ -24,25 +24,27 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * Snapshots over Aeron, on a stream and a port of their own. Two threads share it, as Aeron means it: the Sequencer's, which runs the client's
- * conductor, makes and closes publications in {@link #doWork}; the Snapshotter's sends and polls, so that a snapshot takes nothing from the thread
- * that commits. Between them are the publications by member, which links are wanted, and which have come to their end. A publication that is closed
- * while it is being offered to answers so: its memory stays mapped for a while.
+ * Carries snapshot transfers over Aeron, on their own stream and port. Two threads share the channel. The Sequencer runs the Aeron client's
+ * conductor, so it opens and closes the publications, in {@link #doWork}. The Snapshotter sends and polls, so a transfer takes no time from the
+ * thread that commits.
  *
- * <p>Where members prove themselves, this stream is sealed like the others. Its seals and counters are the Snapshotter's; the keys come from the
- * Sequencer's thread, which alone agrees on them. A message of a session that the Sequencer has not heard of yet is lost, and said again.
+ * <p>The threads share only the subscription, the publications, the set of wanted links, and the flags of links that have ended. An offer that races
+ * with a close is safe, because the publication's memory stays mapped for a while and the offer returns CLOSED.
+ *
+ * <p>With a shared secret, messages carry MACs as on the other streams. The Snapshotter owns the MAC counters, but only the Sequencer agrees on keys.
+ * A message of a session that the Sequencer has not seen yet is dropped, and the transfer resends it.
  */
 final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 16;
     private static final int ENDED = 1;
-    /** What stands before the data of any message here. */
+    /** Maximum length of the header that precedes a transfer message's data. */
     private static final int PREFIX_LENGTH_MAX = 1_024;
 
     private final TransportChannels channels;
     private final int selfId;
     private final FragmentAssembler assembler;
     private final FragmentHandler handler;
-    /** Null where members prove nothing to each other. */
+    /** Null if members do not authenticate with a shared secret. */
     private final PeerAuthenticator guard;
     /** Null if TLS is off. */
     private final PeerTls tls;
@@ -51,9 +53,9 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     private final PeerLink[] links = new PeerLink[Membership.MEMBERS_MAX];
     private final AtomicReferenceArray<ExclusivePublication> publications = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
     private final AtomicIntegerArray ends = new AtomicIntegerArray(Membership.MEMBERS_MAX);
-    /** Written by the Sequencer's thread: another one after the driver was started anew. */
+    /** Written by the Sequencer, which replaces it after a driver restart. */
     private volatile Subscription subscription;
-    /** Written by the Snapshotter's thread. */
+    /** Bit set of the members to which the Snapshotter wants a link. Only the Snapshotter writes it. */
     private volatile long wanted;
     private Aeron aeron;
     private Subscription polled;
@@ -71,19 +73,19 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         handler = this::onFragment;
     }
 
-    /** Sequencer: there is a driver. */
+    /** Subscribes with the source's current Aeron client. Called by the Sequencer. */
     void listen(final AeronSource source) {
         aeron = source.current();
         subscription = source.subscribe(channels.snapshotOf(selfId), channels.snapshotStreamOf(selfId));
     }
 
-    /** Sequencer: the driver has gone, with all that went through it. */
+    /** Drops the subscription and all links after the driver has failed. Called by the Sequencer. */
     void forget() {
         subscription = null;
         closeLinks();
     }
 
-    /** Sequencer: make the links that are wanted, and close those that are not. @return amount of work done. */
+    /** Opens the links that the Snapshotter wants and closes the others. Called by the Sequencer; returns the amount of work done. */
     int doWork(final long reachable, final long nowNs) {
         final long wantedNow = wanted & reachable;
         int work = 0;
@@ -106,7 +108,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         return work;
     }
 
-    /** Sequencer: the member is somewhere else now; a link that is still wanted is made anew. */
+    /** Closes the link to a member whose address has changed; it is reopened if still wanted. Called by the Sequencer. */
     void unlink(final int id) {
         if (links[id] != null) {
             close(id);
@@ -132,7 +134,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         return work + (from == null ? 0 : from.poll(handler, limit));
     }
 
-    /** Before anything is put together. */
+    /** Filters fragments before reassembly, so that a rejected message takes no memory. */
     private void onFragment(final DirectBuffer buffer, final int offset, final int length, final Header header) {
         if ((header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.UNFRAGMENTED && TlsFrame.isFrame(buffer, offset, length)) {
             if (tls != null) {
@@ -208,7 +210,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             publication.offer(prefix, 0, prefixLength, data, dataOffset, dataLength);
     }
 
-    /** @return length of seal and prefix. */
+    /** Builds the MAC header and the prefix in {@code sealedPrefix}, and returns their combined length. */
     private int seal(
         final int member, final DirectBuffer prefix, final int prefixLength, final DirectBuffer data, final int dataOffset, final int dataLength) {
         sealedPrefix.putBytes(AuthenticatedStream.SEAL_LENGTH, prefix, 0, prefixLength);
@@ -227,7 +229,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         }
     }
 
-    /** When neither thread uses it any more. */
+    /** Closes the links and the subscription. Both threads must have stopped using the channel. */
     @Override
     public void close() {
         closeLinks();

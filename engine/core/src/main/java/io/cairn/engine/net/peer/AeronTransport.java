@@ -34,20 +34,23 @@ import java.util.Objects;
  * Carries Raft messages over Aeron. Each peer gets two unicast publications: the control stream for short messages, and the log stream for
  * AppendEntries. Heartbeats use the log stream, so that they never overtake entries.
  *
- * <p>A send to a peer that is not connected or is back pressured returns false, and Raft retries in a later cycle. Messages that are lost with an
- * image, or dropped because they are not authentic, are ordinary losses to Raft.
+ * <p>A send to a peer that is not connected or is back pressured returns false, and Raft retries in a later cycle. Raft treats messages that are lost
+ * with an image, or that fail authentication, as ordinary message loss.
  *
  * <p>A message travels in a TLS session ({@link PeerTls}), with a MAC if the cluster has a secret ({@link PeerAuthenticator}), or as the plain bytes
  * of {@link MessageCodec} and {@link HelloCodec}.
  *
- * <p>Owner: the Sequencer's thread, which also runs the Aeron client's conductor and an invoked media driver.
+ * <p>Owned by the Sequencer thread, which also runs the Aeron client's conductor and, in invoker mode, the media driver.
  */
 public final class AeronTransport implements Transport {
     private static final int LOG_FRAGMENTS_SHARE = 2;
-    /** One takes one datagram from each socket, however many wait: without further turns acknowledgements pile up. */
+    /** Driver duty cycles per call. Each cycle reads only one datagram from each socket, so with a single cycle acknowledgements would pile up. */
     private static final int DRIVER_TURNS = 4;
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 16;
-    /** A follower hears its leader only when a message is complete, so on a slow path a batch must arrive well within an election timeout. */
+    /**
+     * Maximum batch of entries. Only a complete message resets a follower's election timer, so even on a slow path a batch must arrive well within
+     * the election timeout.
+     */
     private static final int BATCH_BYTES_MAX = 64 << 10;
     private static final int ANY_MEMBER = -1;
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
@@ -61,7 +64,7 @@ public final class AeronTransport implements Transport {
     private final AeronTransferChannel transferChannel;
     private final ControlledFragmentAssembler assembler;
     private final BufferClaim claim = new BufferClaim();
-    /** Null where members prove nothing to each other. */
+    /** Null if members do not authenticate with a shared secret. */
     private final PeerAuthenticator guard;
     /** Null if TLS is off. */
     private final PeerTls tls;
@@ -76,7 +79,7 @@ public final class AeronTransport implements Transport {
     private final Hello introduction = new Hello();
     private long nowNs;
     private Aeron aeron;
-    /** Where the fragment came from that is being looked at. */
+    /** The source image and position of the fragment being handled. */
     private Image image;
     private long position;
     private Subscription controlSubscription;
@@ -86,12 +89,11 @@ public final class AeronTransport implements Transport {
     private long clearTextRefusedCount;
 
     /**
-     * @param source   of the client whose conductor is invoked by this transport, closed by its owner.
-     * @param codec    of this cluster.
-     * @param selfId   this member.
-     * @param channels where members are.
-     * @param guard    seals and judges messages; null where members prove nothing to each other.
-     * @param endpoint HOST:PORT at which other members reach this one; null if it has none.
+     * Creates the transport and subscribes to this member's streams.
+     *
+     * @param source the Aeron client, which this transport invokes but does not close.
+     * @param guard adds and verifies MACs; null if members do not authenticate with a shared secret.
+     * @param endpoint the HOST:PORT at which other members reach this one; null if it has none.
      */
     public AeronTransport(
         final AeronSource source,
@@ -132,9 +134,8 @@ public final class AeronTransport implements Transport {
     }
 
     /**
-     * With a driver all that went through it is gone: links, subscriptions, what was on its way. Peers find what they lack as after any other loss.
-     *
-     * @return false while there is no driver.
+     * Returns false while there is no Aeron client. If the client has changed, drops all links, subscriptions and partial messages, and subscribes
+     * again. Raft recovers as after any other message loss.
      */
     private boolean isOnline() {
         final Aeron now = source.current();
@@ -161,7 +162,7 @@ public final class AeronTransport implements Transport {
         try {
             listen();
         } catch (final AeronException ex) {
-            // The source knows, and has another client later.
+            // The source has recorded the failure and will supply a new client later.
             transferChannel.forget();
         }
     }
@@ -184,7 +185,7 @@ public final class AeronTransport implements Transport {
         codec.clusterId(clusterId);
     }
 
-    /** @return identity of the cluster; 0 where it is not known yet. The Sequencer's thread. */
+    /** Returns the cluster id, or 0 if it is not known yet. Only the Sequencer thread may call this. */
     public long clusterId() {
         return codec.clusterId();
     }
@@ -224,7 +225,7 @@ public final class AeronTransport implements Transport {
         return work;
     }
 
-    /** @return 1 where there was something to say. */
+    /** Sends the handshake message that the authenticator has encoded, unless the length is 0. Returns the amount of work done. */
     private int say(final int member, final int length) {
         if (length == 0) {
             return 0;
@@ -237,7 +238,7 @@ public final class AeronTransport implements Transport {
     private Action onFragment(final boolean isControl, final DirectBuffer buffer, final int offset, final int length, final Header header) {
         image = (Image)header.context();
         position = header.position();
-        // A later fragment of a message is user data, and may look like anything.
+        // Only an unfragmented message can be a TLS frame. A continuation fragment holds user data, which could look like one.
         if ((header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.UNFRAGMENTED && TlsFrame.isFrame(buffer, offset, length)) {
             if (tls == null) {
                 onUnexpectedTls(buffer, offset);
@@ -289,7 +290,10 @@ public final class AeronTransport implements Transport {
         return onGuarded(guard.control(), buffer, offset, length, header);
     }
 
-    /** Whoever asks must be reached to be answered, and may be one that this member has not heard of. One that is heard is where it is. */
+    /**
+     * Handles a MAC handshake message. The requester may be unknown here, so a link is opened to the endpoint in its request. That endpoint is
+     * ignored if authenticated messages are already arriving from the member.
+     */
     private void onHandshake(final DirectBuffer buffer, final int offset, final int length) {
         final int member = guard.hear(buffer, offset, length, nowNs);
         if (member < 0) {
@@ -303,7 +307,7 @@ public final class AeronTransport implements Transport {
         }
     }
 
-    /** Before anything is put together. */
+    /** Authenticates the first fragment of a log message before reassembly, so that a rejected message takes no memory. */
     private Action onLogFragment(final DirectBuffer buffer, final int offset, final int length, final Header header) {
         final boolean isBegin = (header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.BEGIN_FRAG_FLAG;
         if (isBegin && guard != null && !guard.begins(guard.log(), buffer, offset, length)) {
@@ -339,7 +343,7 @@ public final class AeronTransport implements Transport {
         return action;
     }
 
-    /** @param sender the member that the message must be from, or {@link #ANY_MEMBER}. */
+    /** @param sender the member that the message must be from, or {@link #ANY_MEMBER} to accept any sender. */
     private Action onMessage(final int sender, final DirectBuffer buffer, final int offset, final int length) {
         if (introductionCodec.isIntroduction(buffer, offset, length)) {
             if (introductionCodec.decode(buffer, offset, length, introduction) && introduction.to == selfId && introduction.from != selfId &&
@@ -355,7 +359,7 @@ public final class AeronTransport implements Transport {
         try {
             return receiver.onMessage(message, records) ? Action.CONTINUE : Action.ABORT;
         } catch (final RuntimeException ex) {
-            // Aeron would keep it to itself, and the member go on behind a log that it could not write.
+            // Rethrown by poll(). Aeron would swallow the exception, and the member would keep running after a failed log write.
             receiverFailure = ex;
             return Action.ABORT;
         }
@@ -396,7 +400,7 @@ public final class AeronTransport implements Transport {
             return false;
         }
         out.isUnheard = links.isSilent(out.to);
-        // Also sent beside clear text, because hearing it is what makes a migrating peer switch to TLS.
+        // Send the hello over TLS even while clear text is in use, because receiving it makes a migrating peer switch to TLS.
         final boolean isEncrypted = tls != null && tls.send(true, out.to, introductionCodec.encoded(), introductionCodec.encode(out, 0), NO_BODY);
         return sendsClearText(out.to) && link.publication() != null ? sendClearText(link, out) : isEncrypted;
     }
@@ -415,9 +419,9 @@ public final class AeronTransport implements Transport {
     }
 
     /**
-     * What fits a fragment is copied once, into the term; more is gathered by the publication.
+     * Sends a Raft message. One that fits in a fragment is encoded directly into the term buffer; a longer one uses a gathering offer.
      *
-     * @param stream that seals it; null for none.
+     * @param stream the stream that adds the MAC, or null to send none.
      */
     private long offer(final ExclusivePublication publication, final Message out, final RecordRun run, final AuthenticatedStream stream) {
         final int messageAt = stream == null ? 0 : AuthenticatedStream.SEAL_LENGTH;
@@ -425,7 +429,7 @@ public final class AeronTransport implements Transport {
         final int length = prefixLength + run.length();
         if (length > publication.maxPayloadLength()) {
             if (stream != null && publication.availableWindow() <= 0 && !publication.isClosed()) {
-                // Nothing is hashed in vain, again and again.
+                // Check for back pressure first, so that a long message is not hashed again on every retry.
                 return Publication.BACK_PRESSURED;
             }
             codec.encodePrefix(out, run, prefix, messageAt);
@@ -493,10 +497,7 @@ public final class AeronTransport implements Transport {
         return channels.messageBytesMax() - MessageCodec.PREFIX_LENGTH - (guard == null ? 0 : AuthenticatedStream.SEAL_LENGTH);
     }
 
-    /**
-     * @param id of a peer.
-     * @return true when it can be reached, as far as is known.
-     */
+    /** Returns true if the links to the peer are currently connected. */
     public boolean isConnected(final int id) {
         return links.isConnected(id);
     }

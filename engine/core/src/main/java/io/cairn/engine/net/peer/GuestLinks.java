@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Temporary control links to peers that are not in the configuration, such as a member that waits to be added. A TLS handshake needs a way back
- * before the peer is authenticated, so these links are few, small and short-lived, and the endpoint that a peer claims is validated. Aeron sends
- * nothing but setup frames to an address that does not answer. Owner: the Sequencer's thread.
+ * Temporary control links to peers that are not in the configuration, such as a member that is waiting to be added. A TLS handshake needs a return
+ * path before the peer is authenticated, so these links are few, small and short-lived, and the endpoint that a peer claims is validated. Aeron sends
+ * only setup frames to an address that does not answer. Owned by the Sequencer thread.
  */
 final class GuestLinks {
     private static final int LINKS_MAX = 8;
@@ -26,7 +26,7 @@ final class GuestLinks {
     private static final class Guest {
         private final int member;
         private final String endpoint;
-        /** Its own, so that nothing is remembered of a peer that does not authenticate. */
+        /** A private copy of the channels, so that an unauthenticated peer's endpoint and DNS entry disappear with its link. */
         private final TransportChannels channels;
         private final long sinceNs;
         private PeerLink link;
@@ -46,7 +46,7 @@ final class GuestLinks {
         this.channels = channels;
     }
 
-    /** @return true if a link to that endpoint can be requested without blocking on DNS or confusing the driver. */
+    /** Returns true if the endpoint is a well-formed host name or unicast address with a valid base port. Never blocks on DNS. */
     boolean isUsable(final String endpoint) {
         if (channels.isSharedMemory()) {
             return true;
@@ -68,8 +68,9 @@ final class GuestLinks {
     }
 
     /**
-     * @param endpoint one that {@link #isUsable}.
-     * @return the link, which is requested by the first call; null while it is not there, or if there are too many.
+     * Returns the link to a peer, which the first call requests. Returns null until the link exists, or if there are too many guests.
+     *
+     * @param endpoint an endpoint that passed {@link #isUsable}.
      */
     PeerLink linkTo(final int member, final String endpoint, final long nowNs) {
         for (int i = 0; i < guests.size(); i++) {
@@ -85,7 +86,7 @@ final class GuestLinks {
         return null;
     }
 
-    /** @return amount of work done. */
+    /** Opens requested links and closes expired ones. Returns the amount of work done. */
     int doWork(final Aeron aeron, final long nowNs) {
         int work = 0;
         for (int i = guests.size() - 1; i >= 0; i--) {

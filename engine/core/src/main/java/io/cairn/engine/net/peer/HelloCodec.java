@@ -18,8 +18,8 @@ import java.nio.charset.StandardCharsets;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Introductions as bytes (schema {@code raft-messages.xml}) and back, every field and length checked before use. A name that was seen last from the
- * same member is not made anew. Owner: one thread.
+ * Encodes and decodes the hello messages by which members introduce themselves (schema {@code raft-messages.xml}). Every field and length is
+ * validated before use. Each member's last endpoint string is cached, so that decoding normally does not allocate. Not thread-safe.
  */
 final class HelloCodec {
     private static final int LENGTH_MAX = 512;
@@ -36,9 +36,9 @@ final class HelloCodec {
     private byte[] encodedNameBytes = new byte[0];
 
     /**
-     * @param introduction to encode.
-     * @param offset       where it begins in {@link #encoded()}: 0, or behind the room for a seal.
-     * @return its length.
+     * Encodes a hello into {@link #encoded()} and returns its length.
+     *
+     * @param offset 0, or the length of a MAC header to leave room for one.
      */
     int encode(final Hello introduction, final int offset) {
         if (!encodedName.equals(introduction.endpoint)) {
@@ -61,12 +61,12 @@ final class HelloCodec {
         return length;
     }
 
-    /** @return what was encoded last. */
+    /** Returns the buffer that holds the last encoded hello. */
     MutableDirectBuffer encoded() {
         return scratch;
     }
 
-    /** @return whether these bytes say that they are an introduction; whether they are whole is for {@link #decode} to find. */
+    /** Returns true if the message header identifies a hello. Only {@link #decode} validates the contents. */
     boolean isIntroduction(final DirectBuffer buffer, final int offset, final int length) {
         if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
             return false;
@@ -76,13 +76,7 @@ final class HelloCodec {
             headerDecoder.templateId() == IntroductionMessageDecoder.TEMPLATE_ID;
     }
 
-    /**
-     * @param buffer       that holds it.
-     * @param offset       of its first byte.
-     * @param length       of all of it.
-     * @param introduction filled in.
-     * @return false when it is damaged or makes no sense.
-     */
+    /** Decodes a hello into {@code introduction}. Returns false if the checksum or a field is invalid. */
     boolean decode(final DirectBuffer buffer, final int offset, final int length, final Hello introduction) {
         headerDecoder.wrap(buffer, offset);
         final int blockLength = headerDecoder.blockLength();
@@ -131,7 +125,7 @@ final class HelloCodec {
         return names[from];
     }
 
-    /** A name outside of ASCII is made anew each time, which costs a little and harms nobody. */
+    /** Compares a cached endpoint with received bytes. A non-ASCII endpoint never matches, so it is simply decoded again each time. */
     private static boolean isSame(final String text, final DirectBuffer buffer, final int offset, final int length) {
         if (text.length() != length) {
             return false;

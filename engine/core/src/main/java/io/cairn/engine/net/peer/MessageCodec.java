@@ -14,17 +14,18 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-/**
- * Messages as bytes (schema {@code raft-messages.xml}) and back, every field and length checked before use. Owner: one thread.
- */
+/** Encodes and decodes Raft messages (schema {@code raft-messages.xml}). Every field and length is validated before use. Not thread-safe. */
 public final class MessageCodec {
-    /** Bytes before the records: header, block, length of the records. A multiple of eight, so that records stay aligned. */
+    /**
+     * Length of what precedes a message's log records: the SBE header, the fixed block and the records' length. It is a multiple of eight, so that
+     * the records stay aligned.
+     */
     public static final int PREFIX_LENGTH =
         MessageHeaderEncoder.ENCODED_LENGTH + RaftMessageEncoder.BLOCK_LENGTH + RaftMessageEncoder.recordsHeaderLength();
 
-    /** A later version may have a longer block, but not one without end. */
+    /** Longest message prefix that is accepted. It leaves room for a later version's longer block. */
     private static final int SCRATCH_LENGTH = 1024;
-    /** The chain stands above the nonce, in one field. */
+    /** A FETCH packs two values into its context field: the nonce in the low 31 bits, and the chain checksum above them. */
     private static final int CHAIN_SHIFT = 31;
     private static final int CHECKSUM_OFFSET = MessageHeaderEncoder.ENCODED_LENGTH + RaftMessageEncoder.checksumEncodingOffset();
 
@@ -38,35 +39,22 @@ public final class MessageCodec {
     private long foreignCount;
     private long malformedCount;
 
-    /**
-     * @param clusterId of the messages to encode, and of those that are accepted; 0 where it is not known yet, and none is accepted.
-     */
+    /** Creates a codec for one cluster. If the cluster id is not known yet, pass 0; all incoming messages are then rejected. */
     public MessageCodec(final long clusterId) {
         this.clusterId = clusterId;
     }
 
-    /**
-     * The cluster is known now.
-     *
-     * @param value its identity.
-     */
+    /** Sets the cluster id once it is known. */
     public void clusterId(final long value) {
         clusterId = value;
     }
 
-    /** @return identity of the cluster; 0 where it is not known yet. */
+    /** Returns the cluster id, or 0 if it is not known yet. */
     public long clusterId() {
         return clusterId;
     }
 
-    /**
-     * Encode everything but the records.
-     *
-     * @param message to encode.
-     * @param records that follow.
-     * @param buffer  to write to.
-     * @param offset  of the first byte; {@link #PREFIX_LENGTH} bytes are written.
-     */
+    /** Encodes everything except the log records, writing {@link #PREFIX_LENGTH} bytes at the offset. */
     public void encodePrefix(final Message message, final RecordRun records, final MutableDirectBuffer buffer, final int offset) {
         encoder.wrapAndApplyHeader(prefix, 0, headerEncoder)
             .clusterId(clusterId)
@@ -90,14 +78,9 @@ public final class MessageCodec {
     }
 
     /**
-     * Decode a message.
+     * Decodes a message into {@code message}, and points {@code records} at its log records.
      *
-     * @param buffer  that holds it.
-     * @param offset  of its first byte.
-     * @param length  of all of it.
-     * @param message filled in.
-     * @param records pointed at what it brings.
-     * @return false when it is of another cluster, another schema, damaged, or makes no sense; it is counted then, and is to be dropped.
+     * @return false if the message is corrupt, invalid, or from another cluster or schema. It is then counted, and the caller must drop it.
      */
     public boolean decode(final DirectBuffer buffer, final int offset, final int length, final Message message, final RecordRun records) {
         if (!isReadable(buffer, offset, length)) {
@@ -138,7 +121,7 @@ public final class MessageCodec {
         return true;
     }
 
-    /** What no type has beside the other shares a place on the wire. */
+    /** Returns the value for the wire field {@code commitIndex}. Message types that have no commit index reuse that field. */
     private static long secondIndex(final Message message) {
         return switch (message.type) {
             case Message.APPEND_REJECTED -> message.refusedIndex;
@@ -174,7 +157,7 @@ public final class MessageCodec {
         return recordsLength == length - prefixLength && isChecksumGood(buffer, offset, prefixLength);
     }
 
-    /** The checksum counts as zero in itself. */
+    /** Verifies the CRC of the message prefix, which is computed with the checksum field set to zero. */
     private boolean isChecksumGood(final DirectBuffer buffer, final int offset, final int prefixLength) {
         final int found = buffer.getInt(offset + CHECKSUM_OFFSET, LITTLE_ENDIAN);
         if (prefixLength > scratch.capacity()) {
@@ -199,12 +182,12 @@ public final class MessageCodec {
         return records.isWhole(message.logIndex + 1);
     }
 
-    /** @return messages dropped because they are of another cluster. */
+    /** Returns the number of messages dropped because they belong to another cluster. */
     public long foreignCount() {
         return foreignCount;
     }
 
-    /** @return messages dropped because they are damaged, of another schema, or make no sense. */
+    /** Returns the number of messages dropped because they were corrupt, invalid or of another schema. */
     public long malformedCount() {
         return malformedCount;
     }

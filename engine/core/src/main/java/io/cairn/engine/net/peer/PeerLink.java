@@ -14,25 +14,29 @@ import org.agrona.DirectBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One way to one peer on one stream: a publication that is asked for without waiting, and asked for again when it has come to its end, or when it has
- * been deaf for too long. Owner: the Sequencer's thread.
+ * An Aeron publication to one peer on one stream. It is requested without blocking, and replaced if it closes, reaches its maximum position, or
+ * stalls. Owned by the Sequencer thread.
  *
  * <pre>
- *   ABSENT ──asked for──► REQUESTED ──driver answers──► READY ──closed, its positions used up, or deaf──► ABSENT
+ *   ABSENT ──add requested──► REQUESTED ──driver answers──► READY ──closed, maximum position, or stalled──► ABSENT
  * </pre>
  *
- * <p>Deaf is one that takes nothing: nobody is connected, or nobody reads. Mostly the peer is down. But a driver that failed once to make the memory
- * for what a session sends, for want of room say, passes over that session for ever: only another one, which is another publication, is heard again.
+ * <p>A stalled ("deaf") publication accepts no messages, because no subscriber is connected or reading. Usually the peer is down. But if the peer's
+ * driver once fails to create the image, for example for lack of memory, it ignores that Aeron session forever. Only a new publication, with a new
+ * session id, gets through.
  */
 final class PeerLink implements FrameSink, AutoCloseable {
-    /** What a message may have in the shortest datagram. */
+    /** The payload that fits in a datagram of the smallest permitted MTU. */
     static final int FRAME_BYTES_MIN = Datagrams.LENGTH_MIN - DataHeaderFlyweight.HEADER_LENGTH;
 
     private static final long NOT_REQUESTED = Aeron.NULL_VALUE;
     private static final long PAUSE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(1);
-    /** Looks in a row; longer than it takes to be heard by a peer that lives. */
+    /**
+     * How many consecutive one-second checks must find the publication stalled before it is replaced. The limit doubles with each replacement, and
+     * even the minimum is longer than a live peer needs to connect.
+     */
     private static final int PATIENCE_MIN = 3;
     private static final int PATIENCE_MAX = 12;
 
@@ -43,7 +47,7 @@ final class PeerLink implements FrameSink, AutoCloseable {
     private final PublicationSink sink = new PublicationSink();
     private ExclusivePublication publication;
     private long rebuiltCount;
-    /** A host that cannot be resolved, say, cannot be resolved in the next cycle either. */
+    /** Backoff after the driver refuses the publication. A cause such as an unresolvable host would still be there in the next cycle. */
     private long pauseNs;
     private long askAgainNs;
     private long lookedNs;
@@ -58,7 +62,7 @@ final class PeerLink implements FrameSink, AutoCloseable {
         this.streamId = streamId;
     }
 
-    /** Ask for the publication, or look whether it is there and whether it is any good. @return amount of work done. */
+    /** Requests the publication, polls for the driver's answer, or checks for a stall. Returns the amount of work done. */
     int doWork(final long nowNs) {
         if (publication != null) {
             if (!isDeaf(nowNs)) {
@@ -77,7 +81,7 @@ final class PeerLink implements FrameSink, AutoCloseable {
             }
             publication = aeron.getExclusivePublication(registrationId);
         } catch (final AeronException ex) {
-            // The driver refused, for instance because it is being restarted: it is asked again.
+            // The driver refused, for example during a restart. Retry with backoff.
             registrationId = NOT_REQUESTED;
             rebuiltCount++;
             pauseNs = Math.min(PAUSE_MAX_NS, Math.max(PAUSE_MIN_NS, 2 * pauseNs));
@@ -103,7 +107,7 @@ final class PeerLink implements FrameSink, AutoCloseable {
         if (isHeard) {
             patience = PATIENCE_MIN;
         }
-        // One that is slow to read has a log to write, and what is on its way would be lost.
+        // Wait longest for a connected peer. It may just be slow at writing its log, and a new publication would lose the data in flight.
         return unheard >= (publication.isConnected() ? PATIENCE_MAX : patience);
     }
 
@@ -118,17 +122,12 @@ final class PeerLink implements FrameSink, AutoCloseable {
         return 1;
     }
 
-    /** @return the publication, or null while there is none. */
+    /** Returns the publication, or null while there is none. */
     ExclusivePublication publication() {
         return publication;
     }
 
-    /**
-     * What an offer came to.
-     *
-     * @param result of the publication.
-     * @return true when it was taken.
-     */
+    /** Records the result of an offer, and discards the publication if it can no longer be used. Returns true if the offer succeeded. */
     boolean isTaken(final long result) {
         if (result > 0) {
             taken = true;

@@ -12,12 +12,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 
 /**
- * The control and log publications to every member of the configuration, and to every guest: a peer that is not in the configuration but has
- * introduced itself. Links follow a member whose name resolves to a new address. Owner: the Sequencer's thread.
+ * The control and log publications to every member of the configuration, and to every guest, which is a peer outside the configuration that has
+ * introduced itself. If a member's name resolves to a new address, its links are reopened there. Owned by the Sequencer thread.
  */
 final class PeerLinks {
     private static final long RESOLVE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** Eight introductions. */
+    /** A member counts as silent after this long without a hello, which is eight hello intervals. */
     private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final int selfId;
@@ -25,10 +25,10 @@ final class PeerLinks {
     private final IntConsumer onUnlinked;
     private final PeerLink[] control = new PeerLink[Membership.MEMBERS_MAX];
     private final PeerLink[] log = new PeerLink[Membership.MEMBERS_MAX];
-    /** The address that a member's links lead to, and the endpoint that was resolved to it. */
+    /** For each member, the resolved address that its links use, and the endpoint from which it was resolved. */
     private final String[] linkedTo = new String[Membership.MEMBERS_MAX];
     private final String[] linkedAs = new String[Membership.MEMBERS_MAX];
-    /** When each member last introduced itself, and when it last did so without reporting that it does not hear this one. */
+    /** For each member, the time of its last hello, and of its last hello that confirmed that it receives this member's messages. */
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
     private final long[] reachedNs = new long[Membership.MEMBERS_MAX];
     /** Null while there is no media driver. */
@@ -39,7 +39,7 @@ final class PeerLinks {
     private long members;
     private long guests;
 
-    /** @param onUnlinked called with a member whose links were closed. */
+    /** @param onUnlinked receives the id of each member whose links are closed. */
     PeerLinks(final int selfId, final TransportChannels channels, final IntConsumer onUnlinked, final long nowNs) {
         this.selfId = selfId;
         this.channels = channels;
@@ -50,7 +50,7 @@ final class PeerLinks {
         Arrays.fill(reachedNs, nowNs);
     }
 
-    /** Closes all links, and makes them again with the given client unless that is null. */
+    /** Closes all links and reopens them with the given Aeron client, unless it is null. */
     void attach(final Aeron client) {
         link(0);
         aeron = client;
@@ -82,7 +82,7 @@ final class PeerLinks {
         }
     }
 
-    /** The endpoint came from a peer or an operator, and may be invalid. */
+    /** Sets the member's endpoint, or returns false if it is unusable. It comes from a peer or an operator, so it may be malformed. */
     private boolean isReachable(final int id, final String endpoint) {
         try {
             return channels.endpoint(id, endpoint);
@@ -120,15 +120,15 @@ final class PeerLinks {
     }
 
     /**
-     * A member that hears this one keeps its address, whatever DNS says; the name of any other is resolved again and again. A connected
-     * publication is not enough, because another member may listen at that address now.
+     * Returns the address to link to. A member that confirms receiving this member's messages keeps its address, whatever DNS says; otherwise its
+     * name is resolved again. A connected publication does not prove enough, because another member may now listen at that address.
      */
     private String placeOf(final int id) {
         final boolean isReached = isConnected(id) && nowNs - reachedNs[id] < SILENCE_NS;
         return isReached && Objects.equals(linkedAs[id], channels.endpoint(id)) ? linkedTo[id] : channels.place(id);
     }
 
-    /** @return amount of work done. */
+    /** Refreshes addresses and maintains the publications. Returns the amount of work done. */
     int doWork(final long timeNs) {
         nowNs = timeNs;
         if (nowNs - resolvedNs > RESOLVE_INTERVAL_NS) {
@@ -148,7 +148,7 @@ final class PeerLinks {
         reachedNs[introduction.from] = introduction.isUnheard ? reachedNs[introduction.from] : nowNs;
     }
 
-    /** @return true if the member has not introduced itself lately. */
+    /** Returns true if no hello has arrived from the member within {@link #SILENCE_NS}. */
     boolean isSilent(final int id) {
         return nowNs - heardNs[id] >= SILENCE_NS;
     }
@@ -161,17 +161,17 @@ final class PeerLinks {
         return log[id] != null && log[id].isConnected() && control[id].isConnected();
     }
 
-    /** @return mask of the members that have links. */
+    /** Returns the bit set of the members that have links. */
     long linked() {
         return linked;
     }
 
-    /** @return the control links by member, null where there is none; a live view. */
+    /** Returns the live array of control links, indexed by member id, with null for members without a link. */
     PeerLink[] control() {
         return control;
     }
 
-    /** @return the log links by member, null where there is none; a live view. */
+    /** Returns the live array of log links, indexed by member id, with null for members without a link. */
     PeerLink[] log() {
         return log;
     }

@@ -5,7 +5,7 @@ import io.cairn.engine.raft.Membership;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-/** For each member, the latest reason why it could not be authenticated. A reason is forgotten unless it recurs. Thread safe. */
+/** Holds the latest reason why each member could not be authenticated. A reason expires unless it recurs. Thread-safe. */
 final class PeerNotices {
     private static final long KEPT_NS = TimeUnit.SECONDS.toNanos(4);
 
@@ -18,13 +18,13 @@ final class PeerNotices {
         notices.set(member, new Notice(text, nowNs));
     }
 
-    /** @return true if the member's reason is recent, so that a repetition need not be reported. */
+    /** Returns true if a reason for the member was set recently, so that a repeat need not be reported. */
     boolean isFresh(final int member, final long nowNs) {
         final Notice notice = notices.get(member);
         return notice != null && nowNs - notice.setNs < KEPT_NS / 2;
     }
 
-    /** @return the member's reason, or null. */
+    /** Returns why the member could not be authenticated, or null if there is no current reason. */
     String of(final int member, final long nowNs) {
         final Notice notice = notices.get(member);
         return notice != null && nowNs - notice.setNs < KEPT_NS ? notice.text : null;

@@ -13,19 +13,19 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * TLS between this member and the others: the sessions of the control and log streams, and the return frames of all three streams. It also
- * decides which members still get clear text while a cluster migrates.
+ * Runs TLS between this member and the others: the sessions of the control and log streams, and the return frames (receiver to sender) of all three
+ * streams. It also decides which members still get clear text while a cluster migrates to TLS.
  *
- * <p>Owner: the Sequencer's thread. {@link #sendsClearText} may be called by any.
+ * <p>Owned by the Sequencer thread. Any thread may call {@link #sendsClearText}.
  */
 final class PeerTls {
-    /** Eight of the introductions that members send each other. */
+    /** A member counts as silent after this long, which is eight hello intervals. */
     private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Takes decrypted messages. */
+    /** Receives decrypted messages from other members. */
     @FunctionalInterface
     interface Handler {
-        /** @return false to get the message again. */
+        /** Handles one message. Returns false to have it redelivered later. */
         boolean onMessage(int member, DirectBuffer buffer, int length);
     }
 
@@ -39,12 +39,12 @@ final class PeerTls {
     private final TlsReceiver controlReceiver;
     private final TlsReceiver logReceiver;
     private final TransferTls transfers;
-    /** For each member: when it was last heard over TLS, when it last sent OPEN, and the Aeron session on which it authenticated. */
+    /** For each member: when its last TLS message arrived, when it last sent OPEN, and the Aeron session on which it authenticated. */
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
     private final long[] openedNs = new long[Membership.MEMBERS_MAX];
     private final int[] aeronSessionIds = new int[Membership.MEMBERS_MAX];
     private final String[] endpoints = new String[Membership.MEMBERS_MAX];
-    /** Masks of members: those whose senders were polled in the last cycle, and those whose control session was ready then. */
+    /** Bit sets of members: those whose senders were polled in the last cycle, and those whose control session was ready then. */
     private long polled;
     private long ready;
     private volatile long encrypted;
@@ -71,7 +71,7 @@ final class PeerTls {
         return transfers;
     }
 
-    /** Opens sessions and sends waiting ciphertext. @return amount of work done. */
+    /** Opens sessions and sends pending ciphertext. Returns the amount of work done. */
     int doWork(final Aeron aeron, final long timeNs) {
         nowNs = timeNs;
         int work = guests.doWork(aeron, nowNs) + transfers.sendReturns(links.control());
@@ -84,7 +84,8 @@ final class PeerTls {
             readyNow |= controlSenders[id].isReady() ? 1L << id : 0;
             heard |= nowNs - heardNs[id] < SILENCE_NS ? 1L << id : 0;
             if ((ready & ~readyNow & 1L << id) != 0) {
-                // A follower's log stream is idle, so it would learn that the peer has lost its session only after the next election.
+                // The control session has ended, so restart the log session too. A follower's log stream is idle, so it would otherwise learn only
+                // after the next election that the peer has lost that session.
                 logSenders[id].restart(nowNs);
             }
             work += doWork(logSenders[id], links.log()[id]);
@@ -110,12 +111,12 @@ final class PeerTls {
         }
     }
 
-    /** Advances inbound handshakes, and delivers the messages that were declined before. @return amount of work done. */
+    /** Advances inbound handshakes and redelivers declined messages. Returns the amount of work done. */
     int poll() {
         return controlReceiver.doWork(nowNs) + logReceiver.doWork(nowNs);
     }
 
-    /** @return false if the frame must be offered again. */
+    /** Handles a TLS frame from the control or log stream. Returns false if Aeron must redeliver the frame. */
     boolean onFrame(final boolean isControl, final DirectBuffer buffer, final int offset, final int length, final Image image) {
         if (!TlsFrame.has(buffer, offset, TlsFrame.RETURN)) {
             if (TlsFrame.kind(buffer, offset) == TlsFrame.OPEN && control.isAddressed(buffer, offset)) {
@@ -129,7 +130,10 @@ final class PeerTls {
         return true;
     }
 
-    /** While a member is heard, only the image on which it authenticated may affect the sessions to it. Session ids are no secret on the wire. */
+    /**
+     * Routes a return frame to its sender. TLS session ids are visible on the wire, so while a member is active, only the Aeron image on which it
+     * authenticated may affect the sessions to it.
+     */
     private void onReturn(final int member, final DirectBuffer buffer, final int offset, final int length, final Image image) {
         if (controlSenders[member].isReady() && nowNs - heardNs[member] < SILENCE_NS && image.sessionId() != aeronSessionIds[member]) {
             return;
@@ -141,7 +145,10 @@ final class PeerTls {
         }
     }
 
-    /** A peer with that member's id has sent clear text, which is refused. A member that accepts both does so until its session is open. */
+    /**
+     * Reports that clear text was refused from a peer that claims the member's id. Stays quiet if the member recently tried TLS, because a member in
+     * {@code accept} mode sends clear text until its session is open.
+     */
     void onClearText(final int member) {
         if (nowNs - openedNs[member] > SILENCE_NS && nowNs - heardNs[member] > SILENCE_NS && !control.notices().isFresh(member, nowNs)) {
             final String text = "member " + member + " does not use TLS and is ignored: start it with --cacert, --cert and --key, or this member " +
@@ -152,14 +159,14 @@ final class PeerTls {
     }
 
     /**
-     * A member that accepts clear text uses it until TLS works in both directions, and again if the peer falls silent over TLS, because the peer may
-     * have been restarted without certificates.
+     * Returns true if messages to the member go without TLS. In {@code accept} mode they do until TLS works in both directions, and again if the peer
+     * falls silent over TLS, because it may have restarted without certificates.
      */
     boolean sendsClearText(final int member) {
         return !control.tls().isRequired() && (encrypted & 1L << member) == 0;
     }
 
-    /** @return false if the message was not taken. */
+    /** Encrypts and sends a message. Returns false if the session is not ready or is back pressured. */
     boolean send(final boolean isControl, final int member, final DirectBuffer prefix, final int prefixLength, final DirectBuffer body) {
         final PeerLink link = (isControl ? links.control() : links.log())[member];
         final TlsSender sender = (isControl ? controlSenders : logSenders)[member];
@@ -170,14 +177,14 @@ final class PeerTls {
         return controlReceiver.refusedCount() + logReceiver.refusedCount() + transfers.receiver().refusedCount();
     }
 
-    /** The media driver is gone, or the transport is closed. */
+    /** Ends all inbound sessions and guest links, after the media driver has failed or the transport has closed. */
     void clear() {
         controlReceiver.clear();
         logReceiver.clear();
         guests.clear();
     }
 
-    /** Only the control port admits peers that are not linked yet. */
+    /** Connects a {@link TlsReceiver} to this member's links. Only the control port admits peers that are not linked yet. */
     private final class Members implements TlsReceiver.Members {
         private final boolean isControl;
 

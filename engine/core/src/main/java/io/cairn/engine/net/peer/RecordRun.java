@@ -7,10 +7,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Records that follow each other, as they lie in a segment of the one who sent them: {@link RecordDescriptor}, padding included. A flyweight over a
- * mapped segment or a received message; nothing is copied. Positions are looked at in ascending order, which costs one step each.
- *
- * <p>Owner: one thread.
+ * A run of consecutive log records, laid out as in the sender's segment ({@link RecordDescriptor}, including padding). It is a flyweight over a
+ * mapped segment or a received message, and copies nothing. Access in ascending order costs one step per record. Not thread-safe.
  */
 public final class RecordRun implements EntryTerms {
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
@@ -20,11 +18,7 @@ public final class RecordRun implements EntryTerms {
     private int position;
     private int offset;
 
-    /**
-     * Point at no records.
-     *
-     * @return this.
-     */
+    /** Makes this an empty run, and returns it. */
     public RecordRun empty() {
         buffer.wrap(0, 0);
         count = 0;
@@ -34,14 +28,13 @@ public final class RecordRun implements EntryTerms {
     }
 
     /**
-     * Point at records.
+     * Points this run at records, and returns it.
      *
-     * @param source    buffer off the heap that holds them: checksums are computed over addresses.
-     * @param at        offset of the first.
-     * @param length    of all of them in bytes.
-     * @param records   how many.
-     * @param ofSegment id of the segment they were written to.
-     * @return this.
+     * @param source an off-heap buffer, because checksums are computed on raw addresses.
+     * @param at the offset of the first record.
+     * @param length the total length of the records, in bytes.
+     * @param records the number of records.
+     * @param ofSegment the id of the segment that they were written to, which seeds their checksums.
      */
     public RecordRun wrap(final DirectBuffer source, final int at, final int length, final int records, final long ofSegment) {
         if (source.byteArray() != null) {
@@ -61,11 +54,8 @@ public final class RecordRun implements EntryTerms {
     }
 
     /**
-     * Whether these bytes are that many whole records, each proven by its header's checksum, with indexes that follow each other, each chained to the
-     * one before. Payloads are checked where they are appended.
-     *
-     * @param firstIndex what the first must have.
-     * @return true when they are.
+     * Returns true if the buffer holds exactly {@link #count()} intact records. Their header checksums must be valid, their indexes must be
+     * consecutive from {@code firstIndex}, and each must chain to its predecessor. Payloads are verified later, on append.
      */
     public boolean isWhole(final long firstIndex) {
         int at = 0;
@@ -98,12 +88,7 @@ public final class RecordRun implements EntryTerms {
         return buffer.getLong(seek(wanted) + RecordDescriptor.TERM_OFFSET);
     }
 
-    /**
-     * Where a record begins.
-     *
-     * @param wanted 0 to {@link #count()} − 1.
-     * @return its offset in {@link #buffer()}.
-     */
+    /** Returns the offset in {@link #buffer()} of the record at the given zero-based position. */
     public int seek(final int wanted) {
         if (wanted < position) {
             rewind();
@@ -115,27 +100,21 @@ public final class RecordRun implements EntryTerms {
         return offset;
     }
 
-    /**
-     * The chain that a record carries.
-     *
-     * @param at offset of the record.
-     * @return the chain, equal on every replica.
-     */
+    /** Returns the chain checksum of the record at the given offset. It is the same on every replica. */
     public int chainAt(final int at) {
         return RecordDescriptor.chainAt(buffer.addressOffset() + at, segmentState);
     }
 
-    /** @return the records. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /** @return bytes of all records. */
+    /** Returns the total length of the records, in bytes. */
     public int length() {
         return buffer.capacity();
     }
 
-    /** @return segment they were written to. */
+    /** Returns the id of the segment that the records were written to. */
     public long segmentId() {
         return segmentId;
     }

@@ -15,31 +15,34 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The receiving ends of the TLS sessions on one of a member's ports; {@link TlsSender} shows the protocol. There is one session for each Aeron
- * image and not for each member, so an unauthenticated peer that uses a member's id cannot end that member's session.
+ * The receiving ends of the TLS sessions on one of a member's ports; {@link TlsSender} shows the protocol. Sessions are kept per Aeron image and not
+ * per member, so an unauthenticated peer that uses a member's id cannot end that member's session.
  *
- * <p>Owner: the thread that polls the port.
+ * <p>Owned by the thread that polls the port.
  */
 final class TlsReceiver {
     private static final int IMAGES_MAX = 128;
-    /** Frames go back over the streams that Raft needs, so an unauthenticated image gets few answers and few handshakes. */
+    /**
+     * Rate limits for each image's answers and handshakes. Return frames share the control stream with Raft, so an unauthenticated peer must not be
+     * able to cause many.
+     */
     private static final long ANSWER_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(15);
     private static final long HANDSHAKE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final byte[] NOTHING = {};
     private static final DirectBuffer EMPTY = new UnsafeBuffer(NOTHING);
 
-    /** What the receiver needs to know of other members. */
+    /** The receiver's view of the other members, and its callbacks. */
     interface Members {
-        /** @return the endpoint that the member's certificate must be valid for, given the one that it claims; null to ignore the member. */
+        /** Returns the endpoint for which the member's certificate must be valid, given the one that it claims, or null to ignore the member. */
         String endpointOf(int member, String claimed);
 
-        /** @return the way back to the member at that endpoint; null while there is none. */
+        /** Returns the sink for return frames to the member at that endpoint, or null while there is none. */
         FrameSink returnPath(int member, String endpoint);
 
-        /** The member has authenticated on the image with that Aeron session id. */
+        /** Called when the member has authenticated on the image with the given Aeron session id. */
         void onAuthenticated(int member, String endpoint, int aeronSessionId);
 
-        /** @return false to get the message again. */
+        /** Handles a decrypted message. Returns false to have it redelivered later. */
         boolean onMessage(int member, DirectBuffer buffer, int length);
     }
 
@@ -53,7 +56,7 @@ final class TlsReceiver {
         this.members = members;
     }
 
-    /** @return false if the frame must be offered again, because an earlier message of its image is still waiting. */
+    /** Handles a TLS frame. Returns false if Aeron must redeliver it, because an earlier message of its image is still pending. */
     boolean onFrame(final DirectBuffer buffer, final int offset, final int length, final Image image, final long nowNs) {
         final boolean isOwn = stream.isAddressed(buffer, offset) && TlsFrame.stream(buffer, offset) == stream.id();
         final Inbound inbound = isOwn ? inboundOf(image, nowNs) : null;
@@ -86,7 +89,7 @@ final class TlsReceiver {
         return images.get(images.size() - 1);
     }
 
-    /** Advances handshakes, and delivers messages that were declined before. @return amount of work done. */
+    /** Advances handshakes and redelivers declined messages. Returns the amount of work done. */
     int doWork(final long nowNs) {
         int work = 0;
         for (int i = images.size() - 1; i >= 0; i--) {
@@ -100,7 +103,7 @@ final class TlsReceiver {
         return work;
     }
 
-    /** @return frames that belonged to no session. Any thread. */
+    /** Returns the number of frames that belonged to no session. Any thread may call this. */
     long refusedCount() {
         return refusedCount;
     }
@@ -111,7 +114,7 @@ final class TlsReceiver {
         images.clear();
     }
 
-    /** One image, and its session if it has one. */
+    /** One Aeron image and its TLS session, if it has one. */
     private final class Inbound implements TlsSession.Handler {
         private final Image image;
         private TlsSession session;
@@ -162,7 +165,7 @@ final class TlsReceiver {
             }
         }
 
-        /** This member has restarted or lost the image, so the sender is told to open a new session. */
+        /** Tells the sender to open a new session. It uses one that is unknown here, because this member restarted or lost the image. */
         private void onUnknownSession(final DirectBuffer buffer, final int offset, final long nowNs) {
             if (TlsFrame.kind(buffer, offset) == TlsFrame.DATA && mayAnswer(nowNs)) {
                 final FrameSink path = members.returnPath(TlsFrame.from(buffer, offset), null);

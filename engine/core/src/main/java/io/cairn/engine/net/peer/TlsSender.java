@@ -37,7 +37,7 @@ final class TlsSender {
     private final TlsStream stream;
     private final int member;
     private final TlsSession.Handler onConfirmation = this::onConfirmation;
-    /** The publication that the session runs over; null while none is connected. */
+    /** The publication that the session runs over, or null while none is connected. */
     private ExclusivePublication publication;
     private TlsFrame frames;
     /** Null until the receiver has answered OPEN. */
@@ -54,9 +54,10 @@ final class TlsSender {
     }
 
     /**
-     * @param current the stream's publication; null if there is none.
-     * @param sink    offers to it.
-     * @return amount of work done.
+     * Opens, advances or restarts the session. Returns the amount of work done.
+     *
+     * @param current the stream's publication, or null if there is none.
+     * @param sink the sink that offers frames to that publication.
      */
     int doWork(final ExclusivePublication current, final FrameSink sink, final long nowNs) {
         final ExclusivePublication connected = current != null && current.isConnected() ? current : null;
@@ -72,7 +73,7 @@ final class TlsSender {
         if (failure != null) {
             session.sendFailure(sink);
             stream.report(member, failure, nowNs);
-            // An established session is replaced at once: the peer may have a renewed certificate.
+            // Pause only after a refused handshake. An established session is replaced immediately, because the peer may have a renewed certificate.
             final boolean isHandshakeRefused = failure.needsAttention() && !isConfirmed;
             restart(isHandshakeRefused ? nowNs + REFUSED_PAUSE_NS : nowNs);
             isRefused = isHandshakeRefused;
@@ -91,7 +92,7 @@ final class TlsSender {
         return 1;
     }
 
-    /** Ends the session, if there is one. The next begins at the given time. */
+    /** Ends the current session, if any, and schedules the next one for the given time. */
     void restart(final long atNs) {
         if (session != null) {
             session.close();
@@ -104,15 +105,15 @@ final class TlsSender {
         nextOpenNs = atNs;
     }
 
-    /** The member has just authenticated, so an OPEN that waits for its backoff is sent now. */
+    /** Skips the backoff of a pending OPEN, because the member has just authenticated. The pause after a refused handshake still applies. */
     void onMemberUp(final long nowNs) {
         nextOpenNs = isRefused ? nextOpenNs : nowNs;
     }
 
     /**
-     * Takes a frame that the receiver has sent back. Frames of earlier sessions are dropped.
+     * Handles a return frame from the receiver. Frames of earlier sessions are dropped.
      *
-     * @param endpoint that the member's certificate must be valid for.
+     * @param endpoint the endpoint for which the member's certificate must be valid.
      */
     void onReturn(final DirectBuffer buffer, final int offset, final int length, final String endpoint, final long nowNs) {
         if (publication == null || TlsFrame.session(buffer, offset) != frames.session()) {
@@ -133,12 +134,12 @@ final class TlsSender {
         return true;
     }
 
-    /** @return true if both ends have authenticated each other. */
+    /** Returns true if both ends have authenticated each other. */
     boolean isReady() {
         return isConfirmed;
     }
 
-    /** @return false if the message was not taken. */
+    /** Encrypts and sends a message. Returns false if the session is not ready or is back pressured. */
     boolean send(
         final ExclusivePublication current,
         final FrameSink sink,

@@ -3,56 +3,35 @@ package io.cairn.engine.net.peer;
 import org.agrona.DirectBuffer;
 
 /**
- * The stream of its own that snapshots take, as the Snapshotter sees it: messages go out where there is room, and come in when asked for. May lose,
- * repeat, delay and reorder; never blocks. Owner: the Snapshotter's thread.
+ * The dedicated stream for snapshot transfers, as the Snapshotter sees it. Sending and polling never block. Messages may be lost, duplicated, delayed
+ * or reordered. Owned by the Snapshotter thread.
  */
 public interface TransferChannel {
-    /** A network that carries no snapshots. */
+    /** A channel that sends and receives nothing. */
     TransferChannel NONE = new None();
 
-    /** Takes what arrived. */
+    /** Handles incoming transfer messages. */
     @FunctionalInterface
     interface Receiver {
-        /**
-         * One message.
-         *
-         * @param buffer outside the heap, valid during the call.
-         * @param offset of the message.
-         * @param length of the message.
-         */
+        /** Handles one message. The buffer is off-heap and valid only during the call. */
         void onTransfer(DirectBuffer buffer, int offset, int length);
     }
 
-    /**
-     * Hand over what arrived.
-     *
-     * @param receiver takes it.
-     * @param limit    most fragments to look at.
-     * @return amount of work done.
-     */
+    /** Passes incoming messages to the receiver, reading at most {@code limit} fragments. Returns the amount of work done. */
     int poll(Receiver receiver, int limit);
 
     /**
-     * Send one message, or not. The first one to a member asks for a connection.
+     * Tries to send one message, which consists of the prefix followed by the data. The first send to a member requests a connection.
      *
-     * @param member     who is to get it.
-     * @param prefix     first part of the message.
-     * @param prefixLength of it, from 0.
-     * @param data       second part.
-     * @param dataOffset of it.
-     * @param dataLength of it, 0 for none.
-     * @return false when it was not taken (no connection, no room): try again later.
+     * @param dataLength the length of the data, which may be 0.
+     * @return false if there is no connection or the stream is back pressured; retry later.
      */
     boolean send(int member, DirectBuffer prefix, int prefixLength, DirectBuffer data, int dataOffset, int dataLength);
 
-    /**
-     * Nothing will be sent to that member for a while: its connection may go.
-     *
-     * @param member of the cluster.
-     */
+    /** Allows the connection to the member to be closed, because no transfer to it is under way. */
     void release(int member);
 
-    /** Carries nothing. */
+    /** The implementation of {@link #NONE}. */
     final class None implements TransferChannel {
         private None() {
         }

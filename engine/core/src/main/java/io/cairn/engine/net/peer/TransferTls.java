@@ -14,9 +14,9 @@ import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * TLS for the snapshot stream. Its sessions belong to the Snapshotter's thread, but their return frames travel over the control stream, which
- * belongs to the Sequencer's. Two bounded queues carry copies of those frames between the threads. A frame that is dropped on the way fails its
- * session like any other loss.
+ * TLS for the snapshot stream. The Snapshotter thread owns its sessions, but their return frames travel over the control stream, which the Sequencer
+ * thread owns. Two bounded queues carry copies of those frames between the threads. If a full queue drops an incoming frame, its session fails as
+ * after any other loss.
  */
 final class TransferTls implements TlsReceiver.Members, FrameSink {
     private static final int FRAMES_MAX = 1_024;
@@ -31,28 +31,28 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
     private final Runnable wakeSequencer;
     private TransferChannel.Receiver listener;
 
-    /** @param control the Sequencer's stream. */
+    /** @param control the control stream, whose settings the snapshot stream shares. */
     TransferTls(final TlsStream control) {
-        // The Snapshotter parks only briefly, so it needs no signal.
+        // The Snapshotter parks only briefly, so it needs no wake-up.
         stream = control.withId(TlsStream.SNAPSHOTS, () -> { });
         wakeSequencer = control.wakeOwner();
         receiver = new TlsReceiver(stream, this);
         Arrays.setAll(senders, member -> new TlsSender(stream, member));
     }
 
-    /** Sequencer: the endpoint of a member that is linked, or null. */
+    /** Publishes the endpoint of a linked member, or null if it is not linked. Called by the Sequencer. */
     void endpoint(final int member, final String endpoint) {
         endpoints.set(member, endpoint);
     }
 
-    /** Sequencer: a frame has come back for one of the senders. */
+    /** Queues a return frame for one of the Snapshotter's senders. Called by the Sequencer. */
     void onReturn(final DirectBuffer buffer, final int offset, final int length) {
         final byte[] frame = new byte[length];
         buffer.getBytes(offset, frame);
         arrived.offer(frame);
     }
 
-    /** Sequencer: sends the receiver's frames. @return amount of work done. */
+    /** Sends the return frames that the Snapshotter's receiver has queued. Called by the Sequencer; returns the amount of work done. */
     int sendReturns(final PeerLink[] controlLinks) {
         int work = 0;
         for (byte[] bytes = leaving.poll(); bytes != null; bytes = leaving.poll()) {
@@ -66,7 +66,7 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
         return work;
     }
 
-    /** Snapshotter. @return amount of work done. */
+    /** Advances all snapshot sessions. Called by the Snapshotter; returns the amount of work done. */
     int doWork(final AtomicReferenceArray<ExclusivePublication> publications, final TransferChannel.Receiver to, final long nowNs) {
         listener = to;
         int work = receiver.doWork(nowNs);
@@ -85,12 +85,12 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
         return work;
     }
 
-    /** Snapshotter. */
+    /** Returns the receiver, which the Snapshotter owns. */
     TlsReceiver receiver() {
         return receiver;
     }
 
-    /** Snapshotter. @return false if the message was not taken. */
+    /** Encrypts and sends a message. Called by the Snapshotter; returns false if the session is not ready or is back pressured. */
     boolean send(
         final int member,
         final ExclusivePublication publication,
@@ -102,7 +102,7 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
         return senders[member].send(publication, sink.wrap(publication), prefix, prefixLength, data, offset, length);
     }
 
-    /** Only members that the control stream has linked exchange snapshots. */
+    /** Ignores the claimed endpoint, because only members that the control stream has linked may exchange snapshots. */
     @Override
     public String endpointOf(final int member, final String claimed) {
         return endpoints.get(member);

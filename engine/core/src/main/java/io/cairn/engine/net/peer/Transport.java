@@ -6,130 +6,101 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Message;
 
 /**
- * The network as the Sequencer sees it: messages go out where there is room, and come in when asked for. May lose, repeat, delay and reorder; never
- * blocks, never changes a message unnoticed. Owner: the Sequencer's thread.
+ * The network between members, as the Sequencer sees it. Sending and polling never block. Messages may be lost, duplicated, delayed or reordered, but
+ * a corrupted message is never delivered. Owned by the Sequencer thread.
  */
 public interface Transport extends AutoCloseable {
-    /** Takes what arrived. */
+    /** Handles incoming messages from other members. */
     @FunctionalInterface
     interface Receiver {
-        /**
-         * A member introduced itself, one of this cluster or not.
-         *
-         * @param introduction valid during the call.
-         */
+        /** Handles a hello from a member of this or another cluster. The object is valid only during the call. */
         default void onIntroduction(final Hello introduction) {
         }
 
         /**
-         * One message.
+         * Handles one Raft message and its log records, both of which are valid only during the call.
          *
-         * @param message valid during the call.
-         * @param records that it brings; valid during the call.
-         * @return false to be given the same message again at the next poll; nothing else of that stream is given before.
+         * @return false to have the message redelivered at the next poll, before any later message of its stream.
          */
         boolean onMessage(Message message, RecordRun records);
     }
 
-    /**
-     * Hand over what arrived.
-     *
-     * @param receiver takes it.
-     * @param limit    most fragments to look at.
-     * @return amount of work done.
-     */
+    /** Passes incoming messages to the receiver, reading at most {@code limit} fragments. Returns the amount of work done. */
     int poll(Receiver receiver, int limit);
 
     /**
-     * Send one message, or not.
+     * Tries to send a Raft message and its log records to {@code message.to}.
      *
-     * @param message addressed by its {@code to}.
-     * @param records that go with it.
-     * @return false when it was not taken (no connection, no room): try again in a later cycle.
+     * @return false if there is no connection or the stream is back pressured; retry in a later cycle.
      */
     boolean send(Message message, RecordRun records);
 
-    /**
-     * Say to one member who this one is, or not.
-     *
-     * @param introduction addressed by its {@code to}.
-     * @return false when it was not taken: try again in a later cycle.
-     */
+    /** Tries to send a hello to {@code introduction.to}. Returns false if it was not sent; retry in a later cycle. */
     default boolean send(final Hello introduction) {
         return true;
     }
 
-    /** @return whether introductions are carried: only then can clusters be founded, and members be taken up. */
+    /** Returns true if this transport carries hello messages, which are needed to bootstrap a cluster and to add members. */
     default boolean introduces() {
         return false;
     }
 
     /**
-     * Keep a link to a member that is not (yet) in the configuration: it asked for a vote, or waits to be taken up. What the configuration says of it
-     * comes before.
+     * Keeps a link to a member that is not in the configuration, because it has requested a vote or is waiting to be added. An endpoint in the
+     * configuration takes precedence.
      *
-     * @param id       of the member.
-     * @param endpoint where it says it is; null or empty in shared memory.
+     * @param endpoint the HOST:PORT that the member claims; null or empty over shared memory.
      */
     default void meet(final int id, final String endpoint) {
     }
 
-    /**
-     * The cluster is known now: messages of others are dropped.
-     *
-     * @param clusterId its identity.
-     */
+    /** Sets the cluster id once it is known. Messages from other clusters are dropped. */
     default void belong(final long clusterId) {
     }
 
     /**
-     * Who the members are and where. Links to members that are new are made; links to members that left are given up.
-     *
-     * @param configuration in force; its cluster, where it names one, is the one this member belongs to.
+     * Applies the current cluster configuration: opens links to new members and closes those to removed ones. If the configuration has a cluster id,
+     * the transport adopts it.
      */
     void reach(ClusterConfiguration configuration);
 
-    /** @return false while nothing can arrive, for want of a media driver. */
+    /** Returns false while no message can arrive because there is no media driver. */
     default boolean isListening() {
         return true;
     }
 
-    /** @return mask of the members that messages can be sent to. */
+    /** Returns the bit set of the members that messages can be sent to. */
     long reachable();
 
-    /** @return bytes of records that fit a single message. */
+    /** Returns the maximum total length of the log records to batch into one message, in bytes. */
     int recordsBytesMax();
 
-    /** @return bytes of the longest record that can be sent at all, alone in its message. */
+    /** Returns the length of the longest log record that can be sent alone in a message, in bytes. */
     default int recordBytesMax() {
         return Integer.MAX_VALUE;
     }
 
-    /** @return how the thread that calls {@link #doWork} waits so that messages wake it; null where nothing does. */
+    /** Returns the means by which the owning thread can sleep until a message arrives, or null if it must poll. */
     default Sleeper sleeper() {
         return null;
     }
 
-    /** @return why members that are there are not heard, for a person; empty where nothing is the matter. */
+    /** Returns a warning for operators about why running members cannot communicate, or an empty string if there is no known problem. */
     default String notice() {
         return "";
     }
 
-    /** @return messages that were dropped because nobody proved to have sent them as a member. */
+    /** Returns the number of messages dropped because they were not authenticated as coming from a member. */
     default long refusedCount() {
         return 0;
     }
 
-    /** @return the stream of snapshots, for the Snapshotter's thread; the same one each time. */
+    /** Returns the snapshot stream for the Snapshotter thread. Every call returns the same instance. */
     default TransferChannel transferChannel() {
         return TransferChannel.NONE;
     }
 
-    /**
-     * Do what must be done by the way: the driver's and the client's duty cycles, links that must be built again.
-     *
-     * @return amount of work done.
-     */
+    /** Runs the duty cycles of the media driver and the Aeron client, and reopens broken links. Returns the amount of work done. */
     int doWork();
 
     @Override
