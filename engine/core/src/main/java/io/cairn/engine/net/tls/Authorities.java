@@ -13,8 +13,8 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The trusted CAs of a bundle. The JDK's trust manager validates chains and host names. This class adds what that one leaves out: it names the
- * certificate and the cause of a refusal, and it checks the dates of the CA itself. Immutable.
+ * The trusted CAs of a bundle. The JDK's trust manager validates chains and host names. This class also checks the expiry of the CA itself, and names
+ * the certificate and the cause when it refuses one. Immutable.
  */
 final class Authorities extends X509ExtendedTrustManager {
     private final List<X509Certificate> certificates;
@@ -37,9 +37,10 @@ final class Authorities extends X509ExtendedTrustManager {
     }
 
     /**
-     * @param trusted the CAs; empty if they are not known.
-     * @return the Unix time in ms after which the first certificate of the chain has no valid path to a root any more. A certificate that no path
-     *     needs, such as an expired cross-signature at the end of the chain, does not count.
+     * Returns the Unix time in ms after which the chain's first certificate no longer has a valid path to a root. Certificates that the path does not
+     * need, such as an expired cross-signature at the end of the chain, are ignored.
+     *
+     * @param trusted the trusted CAs, or an empty list if they are not known.
      */
     static long expiryMs(final X509Certificate[] chain, final List<X509Certificate> trusted) {
         long expiryMs = Long.MAX_VALUE;
@@ -79,7 +80,7 @@ final class Authorities extends X509ExtendedTrustManager {
     }
 
     private void validate(final X509Certificate[] chain, final String host, final Validation validation) throws CertificateRefusal {
-        // First, because the JDK reports some expired chains as having no path to a CA.
+        // Check the dates first, because the JDK reports some expired chains as having no path to a CA.
         checkDates(chain, certificates, System.currentTimeMillis());
         try {
             validation.run();
@@ -118,7 +119,7 @@ final class Authorities extends X509ExtendedTrustManager {
         check(chain, false);
     }
 
-    /** None, so that the peer sends its certificate in any case and a refusal can name it. */
+    /** Names no issuers, so that the peer always sends its certificate and a refusal can identify it. */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return new X509Certificate[0];

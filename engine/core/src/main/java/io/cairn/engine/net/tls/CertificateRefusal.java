@@ -8,7 +8,7 @@ import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import javax.security.auth.x500.X500Principal;
 
-/** A certificate was refused. The message has details for a person, and may be empty. */
+/** Thrown when a certificate is refused. The message holds details for the operator, and may be empty. */
 final class CertificateRefusal extends CertificateException {
     private static final long serialVersionUID = 1;
     private static final int NAME_LENGTH_MAX = 200;
@@ -16,7 +16,7 @@ final class CertificateRefusal extends CertificateException {
     private final TlsCause reason;
     private final String subject;
 
-    /** @param certificate null if it is not known. */
+    /** @param certificate the refused certificate, or null if it is not known. */
     CertificateRefusal(final TlsCause reason, final X509Certificate certificate, final String detail) {
         super(detail);
         this.reason = reason;
@@ -24,11 +24,11 @@ final class CertificateRefusal extends CertificateException {
     }
 
     /**
-     * Finds out why a trust manager or the engine threw. The JDK reports wrong names and key usage only in its messages.
+     * Classifies an exception from a trust manager or the TLS engine. The JDK reports a wrong name or key usage only in the message text.
      *
-     * @param certificate the peer's; null if it is not known.
-     * @param host        that the certificate had to be valid for, or null.
-     * @return null if the error is not about the peer's certificate.
+     * @param certificate the peer's certificate, or null if it is not known.
+     * @param host the host for which the certificate had to be valid, or null.
+     * @return the refusal, or null if the error is not about the peer's certificate.
      */
     static CertificateRefusal of(final Throwable error, final X509Certificate certificate, final String host) {
         TlsCause found = null;
@@ -62,7 +62,7 @@ final class CertificateRefusal extends CertificateException {
         return message.matches("(Extended key usage|KeyUsage) does not.*") ? TlsCause.KEY_USAGE : TlsCause.UNTRUSTED;
     }
 
-    /** @return the name in quotes, safe for a log line even if an unauthenticated peer chose it. */
+    /** Quotes, sanitizes and shortens a name, so that it is safe to log even if an unauthenticated peer chose it. */
     static String quoted(final X500Principal name) {
         final String text = name.getName().replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?");
         return "'" + (text.length() > NAME_LENGTH_MAX ? text.substring(0, NAME_LENGTH_MAX) + "..." : text) + "'";
@@ -72,7 +72,7 @@ final class CertificateRefusal extends CertificateException {
         return reason;
     }
 
-    /** @param owner whose certificate it is. */
+    /** Describes the refusal and its remedy. {@code owner} names the certificate's holder, such as "member 2". */
     String explain(final String owner) {
         return "the certificate" + subject + " of " + owner + " " + reason.explain(getMessage());
     }

@@ -5,8 +5,8 @@ import io.cairn.engine.client.EngineException;
 import java.util.List;
 
 /**
- * The current credentials, and their reload. It compares the contents of the files and not their timestamps, because Kubernetes and other tools
- * replace them through links. {@link #current} may be called by any thread, {@link #reload} by one.
+ * Holds the current credentials and reloads them. It compares file contents and not timestamps, because Kubernetes and other tools replace the files
+ * through symbolic links. Any thread may call {@link #current}, but only one may call {@link #reload}.
  */
 final class CredentialSource {
     private final TlsSettings settings;
@@ -25,7 +25,8 @@ final class CredentialSource {
     }
 
     /**
-     * @return true if the files have changed and are now in use.
+     * Rereads the files, and returns true if they have changed and are now in use.
+     *
      * @throws EngineException if they cannot be used, or would replace a certificate that peers accept with one that they refuse.
      */
     boolean reload(final boolean isMember, final long nowMs) {

@@ -11,12 +11,12 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 
-/** One version of a member's or client's certificate, key and trusted CAs. Immutable: a reload makes a new one. */
+/** One version of a member's or client's certificate, key and trusted CAs. Immutable: a reload creates a new instance. */
 final class Credentials {
     private static final String PROTOCOL = "TLSv1.3";
 
     private final SSLContext context;
-    /** Both null with the application's context. */
+    /** The chain and the authorities are null if the application supplied the {@code SSLContext}. */
     private final X509Certificate[] chain;
     private final Authorities authorities;
 
@@ -43,7 +43,7 @@ final class Credentials {
         }
     }
 
-    /** @param host that the peer's certificate must be valid for; null if it needs no name. */
+    /** @param host the host for which the peer's certificate must be valid, or null to skip the name check. */
     SSLEngine newEngine(final TlsEnd end, final String host) {
         // Without a port the JDK caches no session, so every handshake exchanges the current certificates.
         final SSLEngine engine = context.createSSLEngine(host, -1);
@@ -57,7 +57,7 @@ final class Credentials {
         return engine;
     }
 
-    /** Checks that a peer is still trusted. With the application's context only the dates can be checked. */
+    /** Checks that a peer is still trusted. If the application supplied the {@code SSLContext}, only the dates can be checked. */
     void checkPeer(final X509Certificate[] peerChain, final TlsEnd end, final long nowMs) throws CertificateRefusal {
         Authorities.checkDates(peerChain, trusted(), nowMs);
         if (authorities != null) {
@@ -65,7 +65,7 @@ final class Credentials {
         }
     }
 
-    /** @return why peers will refuse the own certificate; null if no reason is known. */
+    /** Returns why peers will refuse this process's certificate, or null if no problem is known. */
     String ownProblem(final boolean isMember, final long nowMs) {
         if (chain == null) {
             return null;
@@ -85,12 +85,12 @@ final class Credentials {
         }
     }
 
-    /** @return the own certificate and its intermediates; null with the application's context. */
+    /** Returns this process's certificate and its intermediates, or null if the application supplied the {@code SSLContext}. */
     X509Certificate[] chain() {
         return chain;
     }
 
-    /** @return Unix time in ms at which that chain or its CA expires. */
+    /** Returns the Unix time in ms at which the chain or its CA expires. */
     long expiryMs(final X509Certificate[] ofChain) {
         return Authorities.expiryMs(ofChain, trusted());
     }

@@ -2,11 +2,11 @@ package io.cairn.engine.net.tls;
 
 import org.agrona.DirectBuffer;
 
-/** Where the frames of a session go. It must deliver them in order, and may lose some. */
+/** The destination of a TLS session's outgoing frames. It may lose frames, but must not reorder them. */
 public interface FrameSink {
-    /** @return bytes of the longest frame, header included. */
+    /** Returns the maximum frame length in bytes, including the header. */
     int frameBytesMax();
 
-    /** @return false if there is no room now. */
+    /** Tries to send a frame. Returns false on back pressure. */
     boolean offer(DirectBuffer header, DirectBuffer payload, int offset, int length);
 }

@@ -3,7 +3,7 @@ package io.cairn.engine.net.tls;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.SystemNanoClock;
 
-/** A member's use of TLS, shared by its transport, its gateway and its monitor. Thread safe. */
+/** A member's TLS service, mode and counters, shared by its transport, its gateway and its monitor. Thread-safe. */
 public final class MemberTls implements AutoCloseable {
     private final TlsService service;
     private final boolean isRequired;
@@ -11,44 +11,43 @@ public final class MemberTls implements AutoCloseable {
     private volatile int clearTextMembers;
     private volatile int clearTextClients;
 
-    /** @param service null if TLS is off. */
+    /** @param service the TLS service, or null if TLS is off. */
     public MemberTls(final TlsService service, final boolean isRequired, final RefusalLog refusals) {
         this.service = service;
         this.isRequired = isRequired;
         this.refusals = refusals;
     }
 
-    /** @return the state of a node without TLS that logs nothing. */
+    /** Returns an instance for a node without TLS, which logs no refusals. */
     public static MemberTls off() {
         return new MemberTls(null, false, new RefusalLog(line -> { }, SystemNanoClock.INSTANCE));
     }
 
-    /** @return null if TLS is off. */
+    /** Returns the TLS service, or null if TLS is off. */
     public TlsService service() {
         return service;
     }
 
-    /** @return true if clear text is refused. */
+    /** Returns true if clear text is refused. */
     public boolean isRequired() {
         return isRequired;
     }
 
-    /** @return where refusals are reported. */
     public RefusalLog refusals() {
         return refusals;
     }
 
-    /** Sequencer: the number of members that this one sends clear text to. */
+    /** Sets the number of members that still get clear text. Called by the Sequencer. */
     public void clearTextMembers(final int count) {
         clearTextMembers = count;
     }
 
-    /** Sequencer: the number of client connections without TLS. */
+    /** Sets the number of client connections without TLS. Called by the Sequencer. */
     public void clearTextClients(final int count) {
         clearTextClients = count;
     }
 
-    /** @return the peers that would be cut off if TLS were required; 0 if TLS is off. */
+    /** Returns how many peers would be cut off if TLS were required, or 0 if TLS is off or already required. */
     public int clearTextPeers() {
         return service == null || isRequired ? 0 : clearTextMembers + clearTextClients;
     }

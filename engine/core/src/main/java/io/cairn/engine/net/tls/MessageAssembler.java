@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import javax.net.ssl.SSLException;
 
 /**
- * Splits a session's plaintext into messages, each of which follows its length as a little-endian int. A message is assembled off the heap and
- * aligned, as log records need. Owner: the session's thread.
+ * Splits a session's plaintext into messages, each prefixed with its length as a little-endian int. Messages are assembled in an aligned off-heap
+ * buffer, as log records require. Owned by the session's thread.
  */
 final class MessageAssembler {
     private static final int CAPACITY_MIN = 4 << 10;

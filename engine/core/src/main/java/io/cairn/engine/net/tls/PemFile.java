@@ -23,10 +23,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The text of a PEM file (RFC 7468). Text between blocks is ignored, and so are blocks of another kind than is asked for, so one file may hold both
- * certificate and key. A byte order mark, UTF-16, any line ending and indentation are accepted.
+ * The text of a PEM file (RFC 7468). Text between blocks and blocks of other types are ignored, so one file may hold both certificate and key. A byte
+ * order mark, UTF-16, any line ending and indentation are accepted.
  *
- * @param purpose what the file is for, in messages.
+ * @param purpose the file's role in error messages, such as "CA" or "key".
  */
 record PemFile(String purpose, Path path, String text) {
     private static final int BYTES_MAX = 4 << 20;
@@ -58,7 +58,7 @@ record PemFile(String purpose, Path path, String text) {
         return mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.ISO_8859_1;
     }
 
-    /** @return the certificates in the order of the file; at least one. */
+    /** Returns the certificates in file order, or throws if there is none. */
     List<X509Certificate> certificates() {
         final List<X509Certificate> certificates = new ArrayList<>();
         for (final Block block : blocks()) {
@@ -77,7 +77,7 @@ record PemFile(String purpose, Path path, String text) {
         return certificates;
     }
 
-    /** @return the first private key of the file. */
+    /** Returns the first private key in the file. */
     PrivateKey privateKey() {
         final Block block = blocks().stream().filter(each -> each.label.endsWith("PRIVATE KEY")).findFirst()
             .orElseThrow(() -> error("has no BEGIN PRIVATE KEY line: name a PEM file, or convert a binary one with openssl pkey -inform der"));
@@ -120,7 +120,7 @@ record PemFile(String purpose, Path path, String text) {
         return new EngineException(this + " " + problem);
     }
 
-    /** Never includes the text, which may be a key. */
+    /** Omits the file's text, which may contain a private key. */
     @Override
     public String toString() {
         return "the " + purpose + " file " + path;

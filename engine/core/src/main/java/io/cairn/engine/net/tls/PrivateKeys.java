@@ -14,8 +14,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Decodes private keys. The JDK reads only PKCS#8 (RFC 5208), which is a PKCS#1 or SEC1 key with the algorithm's identifier in front. So those two
- * are wrapped, and the JDK parses the result.
+ * Decodes private keys. The JDK reads only PKCS#8 (RFC 5208), which is a PKCS#1 or SEC1 key preceded by an algorithm identifier. Keys in those two
+ * formats are therefore wrapped as PKCS#8 before the JDK parses them.
  */
 final class PrivateKeys {
     private static final int SEQUENCE = 0x30;
@@ -64,7 +64,8 @@ final class PrivateKeys {
     }
 
     /**
-     * @return true if the two keys are a pair.
+     * Returns true if the private key belongs to the public key.
+     *
      * @throws GeneralSecurityException if the JDK cannot sign with the private key.
      */
     static boolean isPair(final PrivateKey key, final PublicKey publicKey) throws GeneralSecurityException {

@@ -4,19 +4,19 @@ import io.aeron.ExclusivePublication;
 import io.aeron.Publication;
 import org.agrona.DirectBuffer;
 
-/** Offers frames to an Aeron publication. Owner: the thread that uses the publication. */
+/** Offers TLS frames to an Aeron publication. Owned by the thread that uses the publication. */
 public final class PublicationSink implements FrameSink {
     private ExclusivePublication publication;
     private long result;
 
-    /** @return this, for that publication. */
+    /** Points this sink at a publication, and returns the sink. */
     public PublicationSink wrap(final ExclusivePublication value) {
         publication = value;
         result = Publication.BACK_PRESSURED;
         return this;
     }
 
-    /** @return the result of the last offer since {@link #wrap}; {@link Publication#BACK_PRESSURED} if there was none. */
+    /** Returns the result of the last offer since {@link #wrap}, or {@link Publication#BACK_PRESSURED} if there was none. */
     public long result() {
         return result;
     }

@@ -23,13 +23,13 @@ public final class RefusalLog {
     private long windowStartNs;
     private long skipped;
 
-    /** @param log must not block. */
+    /** @param log receives the log lines, and must not block. */
     public RefusalLog(final Consumer<String> log, final NanoClock clock) {
         this.log = log;
         this.clock = clock;
     }
 
-    /** @param line what was refused, to whom, and why. */
+    /** Counts a refusal and logs it, subject to the rate limit. The line should say what was refused, to whom, and why. */
     public synchronized void refuse(final String line) {
         count.increment();
         final long nowNs = clock.nanoTime();
@@ -45,12 +45,12 @@ public final class RefusalLog {
         }
     }
 
-    /** Counts a repetition of a refusal without allocating. */
+    /** Counts a repeated refusal without logging or allocating. */
     public void count() {
         count.increment();
     }
 
-    /** @return all refusals so far, logged or not. */
+    /** Returns the number of refusals so far, logged or not. */
     public long total() {
         return count.sum();
     }

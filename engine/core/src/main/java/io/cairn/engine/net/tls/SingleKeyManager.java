@@ -9,8 +9,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
- * Always offers its one certificate. The JDK's key managers withhold a certificate that they expect the peer to refuse, and then neither side
- * learns what is wrong with it.
+ * A key manager that always presents its single certificate. The JDK's key managers withhold a certificate that they expect the peer to refuse, and
+ * then neither side learns what is wrong with it.
  */
 final class SingleKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "cairn";

@@ -1,12 +1,12 @@
 package io.cairn.engine.net.tls;
 
-/** Why a session ended. The ordinal is sent to the peer, because TLS alerts do not tell these causes apart: add new ones at the end. */
+/** Why a TLS session ended. The ordinal is sent to the peer, because TLS alerts do not distinguish these causes, so add new ones at the end. */
 public enum TlsCause {
     /** Frames were lost, or the peer does not know the session. A new session will work. */
     INTERRUPTED("was interrupted", "it is opened again"),
     /** Too many handshakes are queued, or memory is short. */
     OVERLOADED("was dropped for lack of capacity", "it is opened again"),
-    /** The handshake failed for another reason than a certificate, or a record was modified. */
+    /** The handshake failed for a reason other than a certificate, or a record was modified. */
     PROTOCOL("failed", "check that both ends support TLS 1.3 and that nothing modifies datagrams"),
     UNTRUSTED("is not signed by a trusted CA", "use a certificate of the cluster's CA, or add its CA to the other side's --cacert file"),
     EXPIRED("has expired, or its CA has", "renew it"),
@@ -28,12 +28,12 @@ public enum TlsCause {
         return code >= 0 && code < values().length ? values()[code] : PROTOCOL;
     }
 
-    /** @return true if a certificate was refused, so that retrying helps only after it or the CAs have changed. */
+    /** Returns true if a certificate was refused, so that a retry can succeed only after the certificate or the CAs change. */
     public boolean isAboutCertificate() {
         return compareTo(UNTRUSTED) >= 0;
     }
 
-    /** @param detail put in brackets after the problem; may be empty. */
+    /** Formats the problem and its remedy, with {@code detail} in parentheses unless it is empty. */
     String explain(final String detail) {
         return problem + (detail.isEmpty() ? "" : " (" + detail + ")") + ": " + remedy;
     }

@@ -1,14 +1,14 @@
 package io.cairn.engine.net.tls;
 
-/** Which end of which kind of session this is. The end that opens a session is the TLS client. */
+/** Identifies one end of a TLS session. The end that opens the session is the TLS client. */
 public enum TlsEnd {
     /** A client's end of its connection to a member. */
     CLIENT,
-    /** The member's end of that connection. */
+    /** A member's end of a client connection. */
     GATEWAY,
     /** The sending end of a stream between members. */
     SENDER,
-    /** The receiving end of that stream. */
+    /** The receiving end of a stream between members. */
     RECEIVER;
 
     boolean isTlsClient() {
@@ -19,7 +19,7 @@ public enum TlsEnd {
         return this == SENDER || this == RECEIVER;
     }
 
-    /** @return the ALPN name, which keeps a handshake of one protocol from being redirected to the other. */
+    /** Returns the ALPN name, which prevents a client handshake from being redirected to a member port, or the reverse. */
     String protocol() {
         return isBetweenMembers() ? "cairn-member/1" : "cairn-client/1";
     }

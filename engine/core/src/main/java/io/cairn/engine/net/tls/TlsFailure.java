@@ -1,13 +1,13 @@
 package io.cairn.engine.net.tls;
 
 /**
- * The end of a session.
+ * Describes why a TLS session ended.
  *
- * @param isFromPeer true if the peer ended it.
- * @param text       one line: what happened, with whom, and the remedy.
+ * @param isFromPeer true if the peer ended the session.
+ * @param text one line that names the problem, the peer and the remedy.
  */
 public record TlsFailure(TlsCause cause, boolean isFromPeer, String text) {
-    /** @return true unless a new session is expected to work. */
+    /** Returns true if an operator must act, because a new session is not expected to work either. */
     public boolean needsAttention() {
         return cause != TlsCause.INTERRUPTED && cause != TlsCause.OVERLOADED;
     }

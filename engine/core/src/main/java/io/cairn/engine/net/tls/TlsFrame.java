@@ -20,17 +20,17 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * direction, and reveals a gap. {@code from}, {@code to} and {@code stream} are 0 on a client's connection.
  */
 public final class TlsFrame {
-    /** Bytes before the payload. */
+    /** Length of the frame header, in bytes. */
     public static final int HEADER_LENGTH = 24;
-    /** A member asks for a session, with its endpoint as payload; with {@link #RETURN}, the receiver is ready for the handshake. */
+    /** Frame kind: a member requests a session, with its endpoint as the payload. With {@link #RETURN}, the receiver is ready for the handshake. */
     public static final int OPEN = 1;
-    /** The payload is the next piece of the TLS byte stream. */
+    /** Frame kind: the payload is the next piece of the TLS byte stream. */
     public static final int DATA = 2;
-    /** The session has ended. The payload is one byte, the {@link TlsCause}. */
+    /** Frame kind: the session has ended. The payload is one byte, the ordinal of the {@link TlsCause}. */
     public static final int CLOSE = 3;
-    /** Flag of the kind: the frame travels from the TLS server to the TLS client. */
+    /** Flag in the kind byte: the frame travels from the TLS server to the TLS client. */
     public static final int RETURN = 0x80;
-    /** Flag of OPEN: the sender also accepts clear text. */
+    /** Flag in the kind byte of an OPEN frame: the sender also accepts clear text. */
     public static final int OPTIONAL = 0x40;
 
     private static final long HEADER = 16 | 7L << 16 | 200L << 32 | 1L << 48;
@@ -45,7 +45,7 @@ public final class TlsFrame {
     private final UnsafeBuffer header = new UnsafeBuffer(new byte[HEADER_LENGTH]);
     private final int direction;
 
-    /** An encoder for the frames that one end of a session sends. */
+    /** Creates an encoder for the frames that one end of a session sends. */
     public TlsFrame(final TlsEnd end, final int from, final int to, final int stream, final long session) {
         direction = end.isTlsClient() ? 0 : RETURN;
         header.putLong(0, HEADER, LITTLE_ENDIAN);
@@ -55,12 +55,12 @@ public final class TlsFrame {
         header.putLong(SESSION_OFFSET, session, LITTLE_ENDIAN);
     }
 
-    /** @return true if the sink took the frame. */
+    /** Sends a frame without a sequence number. Returns false on back pressure. */
     public boolean send(final FrameSink sink, final int kind, final byte[] payload) {
         return send(sink, kind, 0, new UnsafeBuffer(payload), 0, payload.length);
     }
 
-    /** @return true if the sink took the frame. */
+    /** Sends a CLOSE frame. Returns false on back pressure. */
     public boolean sendClose(final FrameSink sink, final TlsCause cause) {
         return send(sink, CLOSE, new byte[] {(byte)cause.ordinal()});
     }
@@ -71,42 +71,41 @@ public final class TlsFrame {
         return sink.offer(header, payload, offset, length);
     }
 
-    /** @return the id of the session. */
     public long session() {
         return session(header, 0);
     }
 
-    /** @return true if a whole Aeron message is a frame. The other static methods require that. */
+    /** Returns true if an unfragmented Aeron message is a TLS frame. Check this before calling the other static methods. */
     public static boolean isFrame(final DirectBuffer buffer, final int offset, final int length) {
         return length >= HEADER_LENGTH && buffer.getLong(offset, LITTLE_ENDIAN) == HEADER;
     }
 
-    /** @return the kind without its flags. */
+    /** Returns {@link #OPEN}, {@link #DATA} or {@link #CLOSE}: the frame's kind byte without its flags. */
     public static int kind(final DirectBuffer buffer, final int offset) {
         return buffer.getByte(offset + KIND_OFFSET) & KIND_MASK;
     }
 
-    /** @param flag {@link #RETURN} or {@link #OPTIONAL}. */
+    /** Returns true if the frame has the flag {@link #RETURN} or {@link #OPTIONAL}, whichever is given. */
     public static boolean has(final DirectBuffer buffer, final int offset, final int flag) {
         return (buffer.getByte(offset + KIND_OFFSET) & flag) != 0;
     }
 
-    /** @return the member that claims to have sent the frame, 0 to 255. */
+    /** Returns the unverified id of the sending member, from 0 to 255. */
     public static int from(final DirectBuffer buffer, final int offset) {
         return buffer.getByte(offset + FROM_OFFSET) & 0xFF;
     }
 
-    /** @return the member that the frame is for. */
+    /** Returns the id of the member that the frame is addressed to. */
     public static int to(final DirectBuffer buffer, final int offset) {
         return buffer.getByte(offset + TO_OFFSET) & 0xFF;
     }
 
-    /** @return the stream whose session the frame belongs to. */
+    /** Returns the id of the stream whose session the frame belongs to. */
     public static int stream(final DirectBuffer buffer, final int offset) {
         return buffer.getByte(offset + STREAM_OFFSET) & 0xFF;
     }
 
-    /** @return the id of the session, which its TLS client chose at random. */
+    /** Returns the session id, which the TLS client chose at random. */
     public static long session(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + SESSION_OFFSET, LITTLE_ENDIAN);
     }

@@ -8,8 +8,9 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 
 /**
- * The handshake of one session, and afterwards the peer's identity. It runs in steps on the {@link TlsService}'s thread, one for each batch of bytes
- * from the peer. From {@link #submit} until {@link #isRunning} is false again, that thread owns the {@link TlsRecords}; otherwise the session's does.
+ * Runs the handshake of one session, and then holds the peer's identity. The handshake runs in steps on the {@link TlsService} thread, one step for
+ * each batch of bytes from the peer. That thread owns the {@link TlsRecords} from {@link #submit} until {@link #isRunning} is false again. At all
+ * other times the session's thread owns them.
  */
 final class TlsHandshake {
     private final TlsEnd end;
@@ -21,7 +22,7 @@ final class TlsHandshake {
     private volatile TlsFailure failure;
     private volatile X509Certificate[] ownChain;
 
-    // Written during a step, and published by isRunning.
+    // Written during a step, and published by the volatile write to {@code isRunning}.
     private X509Certificate[] peerChain;
     private Set<TlsRole> roles;
     private long expiryMs;
@@ -33,7 +34,7 @@ final class TlsHandshake {
         this.wakeOwner = wakeOwner;
     }
 
-    /** Owner: queues the next step. */
+    /** Queues the next handshake step. Called by the session's thread. */
     void submit(final TlsService service) {
         isRunning = true;
         if (!service.submit(this)) {
@@ -41,7 +42,7 @@ final class TlsHandshake {
         }
     }
 
-    /** Service: processes the bytes that have arrived. @return true if this step has authenticated the peer. */
+    /** Processes the handshake bytes that have arrived, on the service thread. Returns true if the peer is now authenticated. */
     boolean step(final Credentials credentials, final long nowMs) {
         try {
             if (!isAbandoned) {
@@ -67,7 +68,7 @@ final class TlsHandshake {
             final SSLSession session = records.session();
             peerChain = x509(session.getPeerCertificates());
             ownChain = x509(session.getLocalCertificates());
-            // The engine may have used CAs that a reload has removed since, or resumed a session that they once admitted.
+            // Check the peer again: the engine may have used CAs that a reload has since removed, or resumed a session that they admitted.
             credentials.checkPeer(peerChain, end, nowMs);
             Credentials.checkRole(peerChain[0], end != TlsEnd.GATEWAY);
             expiryMs = credentials.expiryMs(peerChain);
@@ -79,7 +80,11 @@ final class TlsHandshake {
         return chain == null ? null : Arrays.copyOf(chain, chain.length, X509Certificate[].class);
     }
 
-    /** Service: fails the session if the peer's certificate has expired or lost its CA. @return false once the session has ended. */
+    /**
+     * Fails the session if the peer's certificate has expired or is no longer trusted. Runs on the service thread.
+     *
+     * @return false once the session has ended.
+     */
     boolean recheck(final Credentials credentials, final boolean isReloaded, final long nowMs) {
         try {
             if (!isAbandoned && (isReloaded || nowMs > expiryMs)) {
@@ -102,12 +107,12 @@ final class TlsHandshake {
         }
     }
 
-    /** Any thread: ends the session for a cause that is not about a certificate. */
+    /** Ends the session for a cause that is not about a certificate. Any thread may call this. */
     void fail(final TlsCause cause, final String detail) {
         fail(new TlsFailure(cause, false, "the TLS session with " + peer.name() + " " + cause.explain(detail)));
     }
 
-    /** Owner: the peer has ended the session. */
+    /** Records that the peer has ended the session. Called by the session's thread. */
     void onClosedByPeer(final TlsCause cause) {
         final X509Certificate[] chain = ownChain;
         final String subject = chain == null ? "" : " " + CertificateRefusal.quoted(chain[0].getSubjectX500Principal());
@@ -122,7 +127,7 @@ final class TlsHandshake {
         }
     }
 
-    /** Owner: the session is closed. */
+    /** Tells the service to skip and forget this handshake, because the session is closed. */
     void abandon() {
         isAbandoned = true;
     }
@@ -131,7 +136,7 @@ final class TlsHandshake {
         return isRunning;
     }
 
-    /** @return true once the peer is authenticated. The owner may ask only while no step is running. */
+    /** Returns true once the peer is authenticated. The session's thread may call this only while no step is running. */
     boolean isFinished() {
         return roles != null;
     }

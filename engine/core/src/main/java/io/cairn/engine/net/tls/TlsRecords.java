@@ -11,20 +11,20 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 
 /**
- * An {@link SSLEngine} with its buffers: ciphertext that waits to be decrypted, and ciphertext that waits to be sent. The buffers are on the heap,
- * because the JDK copies direct ones into new arrays. One thread at a time.
+ * An {@link SSLEngine} with its buffers of received and unsent ciphertext. The buffers are on the heap, because the JDK copies direct buffers into
+ * new arrays. Not thread-safe.
  */
 final class TlsRecords {
-    /** The most plaintext in one record (RFC 8446, 5.1). */
+    /** Maximum plaintext length of one TLS record (RFC 8446, 5.1). */
     static final int PLAINTEXT_MAX = 1 << 14;
 
     private static final int RECORD_HEADER_LENGTH = 5;
     private static final int RECORD_LENGTH_OFFSET = 3;
-    /** Holds the longest record. */
+    /** Large enough for the longest TLS record. */
     private static final int BUFFER_LENGTH = PLAINTEXT_MAX + 1_024;
-    /** A longer output buffer is dropped once it is empty. */
+    /** An output buffer that has grown beyond this size is replaced once it is empty. */
     private static final int KEPT_LENGTH_MAX = 256 << 10;
-    /** Bounds the CPU time and memory that a peer can take by asking for new keys. */
+    /** Bounds the CPU time and memory that a peer can consume by requesting key updates. */
     private static final int UNSENT_KEY_UPDATES_MAX = 64;
     private static final int HANDSHAKE_CALLS_MAX = 1_000;
 
@@ -33,9 +33,9 @@ final class TlsRecords {
     private final UnsafeBuffer outputView = new UnsafeBuffer(0, 0);
     private final Runnable onKeyUpdate;
     private SSLEngine engine;
-    /** Unread from position to limit. */
+    /** Received ciphertext. The unread bytes lie between position and limit. */
     private ByteBuffer input = ByteBuffer.allocate(BUFFER_LENGTH).flip();
-    /** Unsent from {@link #sentOffset} to position. */
+    /** Outgoing ciphertext. The unsent bytes lie between {@link #sentOffset} and position. */
     private ByteBuffer output;
     private int sentOffset;
     private int unsentKeyUpdates;
@@ -58,7 +58,7 @@ final class TlsRecords {
         return engine.getSession();
     }
 
-    /** Runs the handshake until it needs more input. @return true if it is complete. */
+    /** Runs the handshake until it needs more input. Returns true if it is complete. */
     boolean handshake() throws SSLException {
         for (int i = 0; i < HANDSHAKE_CALLS_MAX; i++) {
             switch (engine.getHandshakeStatus()) {
@@ -95,7 +95,7 @@ final class TlsRecords {
         input.limit(input.limit() + length);
     }
 
-    /** @return decrypted bytes for the caller to consume; none remain if no complete record has arrived. */
+    /** Returns decrypted bytes for the caller to consume. The buffer is empty if no complete record has arrived. */
     ByteBuffer decrypt() throws SSLException {
         while (!plaintext.hasRemaining() && hasRecord()) {
             for (HandshakeStatus status = unwrap(); status == HandshakeStatus.NEED_WRAP || status == HandshakeStatus.NEED_TASK;) {
@@ -107,7 +107,7 @@ final class TlsRecords {
         return plaintext;
     }
 
-    /** After the handshake, the only record that the engine writes by itself is a KeyUpdate. */
+    /** Counts a record that the engine wrote unasked. After the handshake, such a record can only be a KeyUpdate. */
     private void countKeyUpdate() throws SSLException {
         if (++unsentKeyUpdates > UNSENT_KEY_UPDATES_MAX) {
             throw new SSLException("too many key updates");
@@ -115,7 +115,7 @@ final class TlsRecords {
         onKeyUpdate.run();
     }
 
-    /** A length that no record can have counts as complete, so that the engine refuses it. */
+    /** Returns true if a complete record has arrived. An impossible length also counts, so that the engine rejects the record. */
     private boolean hasRecord() {
         if (input.remaining() < RECORD_HEADER_LENGTH) {
             return false;

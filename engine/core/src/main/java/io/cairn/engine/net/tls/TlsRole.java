@@ -11,26 +11,26 @@ import javax.naming.ldap.Rdn;
 
 /** What the holder of a certificate may do. Each OU of the subject that is the name of a role, in lower case, grants that role. */
 public enum TlsRole {
-    /** Queries, watches, iterators and status. */
+    /** May run queries, watches and iterators, and ask for status. */
     READ,
-    /** Also commands. */
+    /** Includes {@link #READ}, and may also send commands. */
     WRITE,
-    /** Also membership, backups and maintenance. */
+    /** Includes {@link #WRITE}, and may also change membership, take backups and run maintenance. */
     ADMIN,
-    /** Replication, and serving clients. It grants no client operation. */
+    /** May replicate and serve clients. Grants no client operation. */
     MEMBER;
 
-    /** @return the OU that grants this role. */
+    /** Returns the OU value that grants this role. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** @return the roles of the certificate, with those that they include. */
+    /** Returns the roles that the certificate grants, including the lesser roles that they imply. */
     static Set<TlsRole> of(final X509Certificate certificate) {
         final Set<TlsRole> roles = EnumSet.noneOf(TlsRole.class);
         try {
             for (final Rdn name : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-                // Go writes several OUs into one name component.
+                // Go's x509 package puts several OUs into one multi-valued RDN.
                 final Attribute units = name.toAttributes().get("OU");
                 for (final TlsRole role : values()) {
                     if (units != null && units.contains(role.word())) {

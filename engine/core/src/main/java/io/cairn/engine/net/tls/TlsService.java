@@ -13,19 +13,19 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The thread {@code cairn-tls} of one node or client. It runs handshakes, which take milliseconds, so that the threads that carry messages never
- * wait for one. Handshakes between members go first. Once a second it reloads changed files, and ends the sessions whose peer's certificate has
- * expired or is no longer trusted. Thread safe.
+ * The {@code cairn-tls} thread of one node or client. It runs handshakes, which take milliseconds, so that the threads that carry messages never wait
+ * for one. Handshakes between members have priority. Once a second it reloads changed files, and ends the sessions whose peer certificate has expired
+ * or is no longer trusted. Thread-safe.
  */
 public final class TlsService implements AutoCloseable {
     private static final int QUEUE_MAX = 256;
     private static final long TICK_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long CLOSE_TIMEOUT_MS = 1_000;
 
-    /** Takes the lines that the service logs. Called on its thread. */
+    /** Receives the service's log lines, on the service thread. */
     @FunctionalInterface
     public interface Log {
-        /** @param isWarning false for a routine event. */
+        /** Logs a warning, or a routine event if {@code isWarning} is false. */
         void log(boolean isWarning, String line);
     }
 
@@ -47,9 +47,9 @@ public final class TlsService implements AutoCloseable {
     private String loggedProblem;
 
     /**
-     * Reads the files. Nothing runs before {@link #start}.
+     * Reads the certificate files. The thread does not run until {@link #start}.
      *
-     * @throws EngineException if they cannot be used.
+     * @throws EngineException if the files cannot be used.
      */
     public TlsService(final TlsSettings settings, final boolean isMember, final Log log, final EpochClock clock) {
         source = new CredentialSource(settings);
@@ -59,28 +59,30 @@ public final class TlsService implements AutoCloseable {
         onOwnChain(source.current().chain());
     }
 
-    /** Starts the thread. */
     public void start() {
         thread.setDaemon(true);
         thread.start();
     }
 
-    /** @return an object that is replaced whenever the files are reloaded. */
+    /** Returns a token whose identity changes whenever the files are reloaded. */
     public Object version() {
         return source.current();
     }
 
-    /** @return ns until the own certificate or its CA expires; {@link Long#MAX_VALUE} before the first handshake of an application's context. */
+    /**
+     * Returns the nanoseconds until this process's certificate or its CA expires. With an application's {@code SSLContext}, returns
+     * {@link Long#MAX_VALUE} until the first handshake.
+     */
     public long timeToExpiryNs() {
         return TimeUnit.MILLISECONDS.toNanos(expiryMs - clock.time());
     }
 
-    /** @return the number of successful handshakes. */
+    /** Returns the number of successful handshakes. */
     public long handshakeCount() {
         return handshakes;
     }
 
-    /** @return how often a session has replaced its sending key. */
+    /** Returns how many times sessions have replaced their sending keys. */
     public long keyUpdateCount() {
         return keyUpdates.sum();
     }
@@ -89,7 +91,7 @@ public final class TlsService implements AutoCloseable {
         keyUpdates.increment();
     }
 
-    /** @return false if the queue is full. */
+    /** Queues a handshake step. Returns false if the queue is full. */
     boolean submit(final TlsHandshake handshake) {
         final boolean isQueued = (handshake.end().isBetweenMembers() ? members : clients).offer(handshake);
         LockSupport.unpark(thread);
@@ -109,7 +111,7 @@ public final class TlsService implements AutoCloseable {
                     LockSupport.parkNanos(this, tickNs - System.nanoTime());
                 }
             } catch (final OutOfMemoryError ex) {
-                // The session concerned has failed and will be opened again, so this thread must survive.
+                // This thread must survive. The affected session has failed and will be reopened.
                 LockSupport.parkNanos(this, TICK_NS);
             }
         }
@@ -146,7 +148,7 @@ public final class TlsService implements AutoCloseable {
             onOwnChain(source.current().chain());
             log.log(false, "reloaded the certificates; the own one is valid until " + Instant.ofEpochMilli(expiryMs));
         }
-        // Certificate and key are often replaced one after the other, so a problem is logged only if it lasts for two ticks.
+        // The certificate and the key are often replaced one after the other, so log a problem only if it lasts for two ticks.
         if (problem != null && problem.equals(lastProblem) && !problem.equals(loggedProblem)) {
             log.log(true, problem);
             loggedProblem = problem;

@@ -9,29 +9,30 @@ import javax.net.ssl.SSLException;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Carries messages over one TLS session, as a byte stream cut into {@linkplain TlsFrame frames}. No method blocks.
+ * Carries messages over one TLS session, as a byte stream split into {@linkplain TlsFrame frames}. No method blocks.
  *
- * <p>TLS numbers its records, so each must be encrypted once and decrypted once. Therefore {@link #send} keeps ciphertext until the sink accepts
- * it, and {@link #poll} keeps a decrypted message until the handler accepts it. A lost or modified frame fails the session, and its owner then opens
- * a new one.
+ * <p>TLS numbers its records, so each must be encrypted once and decrypted once. Therefore {@link #send} keeps ciphertext until the sink accepts it,
+ * and {@link #poll} keeps a decrypted message until the handler accepts it. A lost or modified frame fails the session, and its owner then opens a
+ * new one.
  *
- * <p>Owner: one thread. Until the session is open, the {@link TlsService} borrows the engine for each step of the handshake.
+ * <p>Owned by one thread. Until the session is open, the {@link TlsService} borrows the engine for each step of the handshake.
  */
 public final class TlsSession {
-    /** What a message of one record needs in a frame besides its own bytes: frame header, length, record header, padding and tag. */
+    /** Bytes that TLS adds to a message that fits in one record: frame header, length prefix, record header, padding and tag. */
     public static final int OVERHEAD = TlsFrame.HEADER_LENGTH + Integer.BYTES + 38;
-    /** The longest message that Aeron carries, and therefore the longest that a session needs to. */
+    /** Maximum message length of a session, the same as Aeron's. */
     public static final int MESSAGE_BYTES_MAX = 16 << 20;
 
     /** Bounds the bytes that an unauthenticated peer can make this end store and parse. */
     private static final int HANDSHAKE_BYTES_MAX = 64 << 10;
 
-    /** Takes decrypted messages. */
+    /** Receives decrypted messages. */
     @FunctionalInterface
     public interface Handler {
         /**
-         * @param buffer off the heap, with the message at offset 0; valid during the call.
-         * @return false to get the same message again at the next poll.
+         * Handles one message, at offset 0 of an off-heap buffer that is valid only during the call.
+         *
+         * @return false to have the message redelivered at the next poll.
          */
         boolean onMessage(DirectBuffer buffer, int length);
     }
@@ -42,7 +43,7 @@ public final class TlsSession {
     private final TlsHandshake handshake;
     private final MessageAssembler message;
     private final ByteBuffer plaintext = ByteBuffer.allocate(TlsRecords.PLAINTEXT_MAX).order(LITTLE_ENDIAN);
-    /** Handshake bytes that wait for the next step. */
+    /** Received handshake bytes that are waiting for the next handshake step. */
     private final ExpandableArrayBuffer waiting = new ExpandableArrayBuffer();
     private int waitingLength;
     private int handshakeBytes;
@@ -54,7 +55,7 @@ public final class TlsSession {
 
     /**
      * @param messageBytesMax the longest message that the peer may send.
-     * @param wakeOwner       run by the service's thread when there is work for {@link #poll}.
+     * @param wakeOwner called by the service thread when there is work for {@link #poll}.
      */
     public TlsSession(
         final TlsService service, final TlsEnd end, final TlsPeer peer, final TlsFrame frames, final int messageBytesMax, final Runnable wakeOwner) {
@@ -66,7 +67,7 @@ public final class TlsSession {
         needsStep = end.isTlsClient();
     }
 
-    /** Takes a frame from the peer. While the session {@link #isHolding}, the caller must leave frames in their stream. */
+    /** Accepts a frame from the peer. While {@link #isHolding} is true, the caller must leave frames in the Aeron stream. */
     public void receive(final DirectBuffer buffer, final int offset, final int length) {
         final int payloadOffset = offset + TlsFrame.HEADER_LENGTH;
         final int payloadLength = length - TlsFrame.HEADER_LENGTH;
@@ -89,7 +90,7 @@ public final class TlsSession {
         }
     }
 
-    /** Advances the handshake, and passes complete messages to the handler. @return amount of work done. */
+    /** Advances the handshake and passes complete messages to the handler. Returns the amount of work done. */
     public int poll(final Handler handler) {
         int work = isOpen ? 0 : advanceHandshake();
         while (isOpen() && assemble() && handler.onMessage(message.buffer(), message.length())) {
@@ -130,9 +131,9 @@ public final class TlsSession {
     }
 
     /**
-     * Encrypts one message, given in two parts, and sends as much of it as the sink takes. {@link #flush} sends the rest.
+     * Encrypts one message, given in two parts, and sends as much as the sink accepts. {@link #flush} sends the rest.
      *
-     * @return false if the message was not taken: the session is not open, or ciphertext of an earlier message is still waiting.
+     * @return false if the message was not accepted, because the session is not open or earlier ciphertext is still pending.
      */
     public boolean send(
         final FrameSink sink, final DirectBuffer prefix, final int prefixLength, final DirectBuffer body, final int offset, final int length) {
@@ -152,7 +153,10 @@ public final class TlsSession {
         return true;
     }
 
-    /** Leaves the last record's plaintext in the buffer. Full frames are sent at once, so the output grows only under back pressure. */
+    /**
+     * Encrypts the source, except that the last record's plaintext stays buffered. Full frames are sent immediately, so the output buffer grows only
+     * under back pressure.
+     */
     private void encrypt(final FrameSink sink, final DirectBuffer source, final int offset, final int length) throws SSLException {
         for (int done = 0; done < length;) {
             if (!plaintext.hasRemaining()) {
@@ -173,9 +177,8 @@ public final class TlsSession {
     }
 
     /**
-     * Sends waiting ciphertext. What the last step of the handshake wrote is held until {@link #poll} has opened the session.
-     *
-     * @return frames sent.
+     * Sends pending ciphertext and returns the number of frames sent. The output of the final handshake step is held back until {@link #poll} has
+     * opened the session.
      */
     public int flush(final FrameSink sink) {
         final boolean mayFlush = isOpen || !handshake.isRunning() && !handshake.isFinished();
@@ -196,47 +199,47 @@ public final class TlsSession {
         return count;
     }
 
-    /** Tells the peer the cause of the {@link #failure}, unless it came from there. @return false if the sink had no room. */
+    /** Sends the cause of the {@link #failure} to the peer, unless the peer reported it. Returns false on back pressure. */
     public boolean sendFailure(final FrameSink sink) {
         return failure().isFromPeer() || frames.sendClose(sink, failure().cause());
     }
 
-    /** @return true if the peer is authenticated and the session has not failed. */
+    /** Returns true if the peer is authenticated and the session has not failed. */
     public boolean isOpen() {
         return isOpen && failure() == null;
     }
 
-    /** @return true while the service works on the handshake, or has yet to be asked to. */
+    /** Returns true while a handshake step is running, queued, or about to be queued. */
     public boolean isComputing() {
         return failure() == null && (needsStep && !isOpen || handshake.isRunning());
     }
 
-    /** @return true if the sink has taken all ciphertext. Only for a session that was opened. */
+    /** Returns true if the sink has accepted all ciphertext. Valid only after the session has opened. */
     public boolean isFlushed() {
         return records.unsentLength() == 0;
     }
 
-    /** @return true if the handler has declined a message. */
+    /** Returns true if the handler has declined a message, which is waiting to be redelivered. */
     public boolean isHolding() {
         return isOpen() && message.isComplete();
     }
 
-    /** @return the number of messages that the handler has accepted, which identifies the one that it is given. */
+    /** Returns how many messages the handler has accepted. The value also identifies the message being delivered. */
     public long deliveredCount() {
         return deliveredCount;
     }
 
-    /** @return why the session has ended; null while it has not. */
+    /** Returns why the session ended, or null if it has not. */
     public TlsFailure failure() {
         return handshake.failure();
     }
 
-    /** @return true if the peer's certificate grants the role. */
+    /** Returns true if the peer's certificate grants the role. */
     public boolean hasRole(final TlsRole role) {
         return isOpen && handshake.roles().contains(role);
     }
 
-    /** @return the quoted subject of the peer's certificate. Only for a session that was opened. */
+    /** Returns the quoted subject of the peer's certificate. Valid only after the session has opened. */
     public String peerSubject() {
         return handshake.peerSubject();
     }

@@ -5,15 +5,15 @@ import java.util.Objects;
 import javax.net.ssl.SSLContext;
 
 /**
- * Where a member or client gets its certificates: from three PEM files, or from the application's context.
+ * Where a member or client gets its certificates: either from three PEM files or from the application's {@code SSLContext}. The unused components are
+ * null.
  *
- * @param caFile          the trusted CAs; null with a context.
- * @param certificateFile the certificate, followed by any intermediate CAs; null with a context.
- * @param keyFile         the private key; null with a context.
- * @param context         null with files.
+ * @param caFile the trusted CAs.
+ * @param certificateFile the certificate, followed by any intermediate CAs.
+ * @param keyFile the private key.
  */
 public record TlsSettings(Path caFile, Path certificateFile, Path keyFile, SSLContext context) {
-    /** Settings with PEM files, which are reloaded when they change. */
+    /** Creates settings with PEM files, which are reloaded when they change. */
     public static TlsSettings ofFiles(final Path caFile, final Path certificateFile, final Path keyFile) {
         return new TlsSettings(
             Objects.requireNonNull(caFile, "caFile"),
@@ -22,7 +22,7 @@ public record TlsSettings(Path caFile, Path certificateFile, Path keyFile, SSLCo
             null);
     }
 
-    /** Settings with a context whose key and trust managers belong to the application. */
+    /** Creates settings with a context whose key and trust managers the application controls. */
     public static TlsSettings of(final SSLContext context) {
         return new TlsSettings(null, null, null, Objects.requireNonNull(context, "context"));
     }
