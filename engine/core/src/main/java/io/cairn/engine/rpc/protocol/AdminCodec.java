@@ -29,9 +29,7 @@ import java.util.TreeMap;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/**
- * Requests and replies as bytes (schema {@code admin-messages.xml}) and back. Rare, so everything is made anew.
- */
+/** Encodes and decodes administrative requests and replies (schema {@code admin-messages.xml}). They are rare, so every call allocates. */
 public final class AdminCodec {
     private static final int SCRATCH_LENGTH = 1024;
 
@@ -53,10 +51,7 @@ public final class AdminCodec {
         return AdminFrames.copy(buffer, encoder.limit());
     }
 
-    /**
-     * @param length in bytes.
-     * @return the request; null where the bytes are none.
-     */
+    /** Decodes a request. Returns null if the bytes are not a valid request. */
     public static AdminRequest decodeRequest(final DirectBuffer buffer, final int offset, final int length) {
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
         return AdminFrames.decode(bytes, AdminRequestDecoder.TEMPLATE_ID, AdminRequestDecoder.BLOCK_LENGTH, header -> {
@@ -125,7 +120,10 @@ public final class AdminCodec {
         return AdminFrames.copy(buffer, putProperties(buffer, encoder.limit() + 1, reply.properties()));
     }
 
-    /** Properties follow the level, where older clients do not look: an i32 count, then each name and value as i32 length and UTF-8. */
+    /**
+     * Appends the properties after the feature level, where older clients ignore them: an i32 count, then each name and value as an i32 length and
+     * UTF-8 bytes.
+     */
     private static int putProperties(final ExpandableArrayBuffer buffer, final int offset, final Map<String, String> properties) {
         buffer.putInt(offset, properties.size(), LITTLE_ENDIAN);
         int at = offset + Integer.BYTES;
@@ -147,7 +145,7 @@ public final class AdminCodec {
         return Collections.unmodifiableMap(properties);
     }
 
-    /** @return the reply; null where the bytes are none. */
+    /** Decodes a reply. Returns null if the bytes are not a valid reply. */
     public static AdminReply decodeReply(final byte[] payload) {
         final UnsafeBuffer bytes = new UnsafeBuffer(payload);
         return AdminFrames.decode(bytes, AdminReplyDecoder.TEMPLATE_ID, AdminReplyDecoder.BLOCK_LENGTH, header -> {

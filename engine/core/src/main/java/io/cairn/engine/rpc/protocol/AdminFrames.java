@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
-/** The framing that all messages of the schema {@code admin-messages.xml} share: administration, change streams and held versions. */
+/** The framing shared by all messages of the schema {@code admin-messages.xml}: administration, change streams and pinned versions. */
 public final class AdminFrames {
-    /** The answer to a digest request, which has no header: whether the member leads, index, digest. */
+    /** Length of the reply to a digest request, which has no header: a byte that is set if the member leads, the index, and the digest. */
     public static final int DIGEST_ANSWER_LENGTH = 1 + 2 * Long.BYTES;
 
     private static final int TEXT_LENGTH_MAX = 4096;
@@ -18,7 +18,7 @@ public final class AdminFrames {
     private AdminFrames() {
     }
 
-    /** @return the template id in the message's header; -1 if the bytes are not a message of this schema. */
+    /** Returns the template id in the message's header, or -1 if the bytes are not a message of this schema. */
     public static int templateId(final DirectBuffer buffer, final int offset, final int length) {
         if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
             return -1;
@@ -27,7 +27,10 @@ public final class AdminFrames {
         return header.schemaId() == AdminRequestDecoder.SCHEMA_ID ? header.templateId() : -1;
     }
 
-    /** @return what {@code body} decodes; null if the message is of another template, too short, or has a length that points past its end. */
+    /**
+     * Validates the header and decodes the message with {@code body}. Returns null if the message has another template, is too short, or contains a
+     * length that points past its end.
+     */
     static <T> T decode(final DirectBuffer message, final int templateId, final int blockLengthMin, final Function<MessageHeaderDecoder, T> body) {
         if (templateId(message, 0, message.capacity()) != templateId) {
             return null;
@@ -43,7 +46,7 @@ public final class AdminFrames {
         }
     }
 
-    /** @return a copy of the first {@code length} bytes. */
+    /** Returns a copy of the first {@code length} bytes. */
     public static byte[] copy(final DirectBuffer buffer, final int length) {
         final byte[] bytes = new byte[length];
         buffer.getBytes(0, bytes);
@@ -59,14 +62,14 @@ public final class AdminFrames {
         return length;
     }
 
-    /** Reads a {@link #length} and that many bytes. */
+    /** Reads a byte array that is prefixed with its i32 length. */
     static byte[] bytes(final ByteBuffer rest) {
         final byte[] bytes = new byte[length(rest)];
         rest.get(bytes);
         return bytes;
     }
 
-    /** A reply's text in UTF-8, shortened to what a message may carry. */
+    /** Encodes a reply's text as UTF-8, truncated to {@link #TEXT_LENGTH_MAX} characters. */
     static byte[] text(final String text) {
         return text.substring(0, Math.min(text.length(), TEXT_LENGTH_MAX)).getBytes(StandardCharsets.UTF_8);
     }

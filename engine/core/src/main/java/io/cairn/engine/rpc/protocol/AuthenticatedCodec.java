@@ -8,8 +8,8 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The messages of one connection whose ends have agreed on {@linkplain ConnectionMac MACs}, from the client's ANSWER on. The MAC takes the room of
- * the checksum and of the fields that only CONNECT needs, so the prefix is as long as that of {@link ClientCodec} and all size limits are the same.
+ * Encodes and decodes the messages of one connection that uses {@linkplain ConnectionMac MACs}, starting with the client's ANSWER. The MAC replaces
+ * the checksum and the fields that only CONNECT needs, so the prefix has the same length as in {@link ClientCodec} and all size limits stay the same.
  * Little-endian.
  *
  * <pre>
@@ -20,7 +20,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   32  status, inFlightMax                        56  MAC, 16 bytes; then the body
  * </pre>
  *
- * <p>Owner: one thread.
+ * <p>Not thread-safe.
  */
 public final class AuthenticatedCodec {
     private static final int TEMPLATE_ID = 2;
@@ -42,18 +42,18 @@ public final class AuthenticatedCodec {
     private final ConnectionMac mac;
     private final long connectionId;
 
-    /** @param connectionId which the keys stand for. */
+    /** @param connectionId the connection's id, which is not sent because the keys are derived from it. */
     public AuthenticatedCodec(final ConnectionMac mac, final long connectionId) {
         this.mac = mac;
         this.connectionId = connectionId;
     }
 
-    /** @return whether the bytes claim to be a message of this kind. */
+    /** Returns true if the header identifies a message with a MAC. Does not verify the MAC. */
     public static boolean hasMac(final DirectBuffer buffer, final int offset, final int length) {
         return length >= ClientCodec.PREFIX_LENGTH && buffer.getLong(offset, LITTLE_ENDIAN) == HEADER;
     }
 
-    /** Writes the prefix of the next message, which stays the next one until {@link #onSent}. */
+    /** Writes the prefix and MAC of the next message. The sequence number advances only in {@link #onSent}, so a failed offer can be retried. */
     void encode(final ClientMessage message, final DirectBuffer body, final int offset, final int length, final MutableDirectBuffer prefix) {
         prefix.putLong(0, HEADER, LITTLE_ENDIAN);
         prefix.putLong(CLUSTER_ID_OFFSET, message.clusterId, LITTLE_ENDIAN);
@@ -73,12 +73,12 @@ public final class AuthenticatedCodec {
         mac.onSent();
     }
 
-    /** @return true if the bytes are the next message of the other end. Each message can be verified once. */
+    /** Returns true if the bytes are the peer's authentic next message. Success advances the sequence number, so verify each message only once. */
     public boolean verify(final DirectBuffer buffer, final int offset, final int length) {
         return hasMac(buffer, offset, length) && mac.verify(buffer, offset, MAC_OFFSET, length);
     }
 
-    /** Reads a message that was {@linkplain #verify verified}. Its body points into the buffer. */
+    /** Decodes a {@linkplain #verify verified} message. Its body points into the buffer. */
     public void decode(final DirectBuffer buffer, final int offset, final int length, final ClientMessage message) {
         message.reset(buffer.getByte(offset + TYPE_OFFSET) & 0xFF, connectionId);
         message.clusterId = buffer.getLong(offset + CLUSTER_ID_OFFSET, LITTLE_ENDIAN);

@@ -16,39 +16,38 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A member's answer to a {@link ChangesRequest}: entries, and where to go on.
+ * A member's reply to a {@link ChangesRequest}: a batch of entries, and the index at which to continue.
  *
- * @param code      of the constants.
- * @param nextIndex to ask for next, of whomever.
- * @param text      a sentence for a person, where it was refused.
- * @param entries   one behind the other, each whole; see {@link Entry}.
- * @param hasDetails whether the entries include details. Members before version 3 of the schema send none.
+ * @param code {@link #OK}, or the reason why there are no entries.
+ * @param nextIndex the index for the next request, which may go to any member.
+ * @param text a human-readable explanation, if the request was refused.
+ * @param entries complete entries, back to back; see {@link Entry}.
+ * @param hasDetails true if the entries include details. Members before version 3 of the schema send none.
  */
 public record ChangesReply(int code, long nextIndex, String text, DirectBuffer entries, boolean hasDetails) {
-    /** There they are, or there is nothing yet. */
+    /** Success. The reply has no entries if there are no new ones yet. */
     public static final int OK = 0;
-    /** The entry wanted is no longer in this member's log. */
+    /** The requested entry has been compacted out of this member's log. */
     public static final int COMPACTED = 1;
-    /** This member cannot say; another one may. */
+    /** This member cannot serve the request, but another one may. */
     public static final int ELSEWHERE = 2;
-    /** It cannot be; the text says why. */
+    /** The request cannot be served, and the text says why. */
     public static final int REFUSED = 3;
-    /** This member has not applied what its cluster has committed; the text says why. Older clients get {@link #ELSEWHERE} instead. */
+    /** This member has not applied what the cluster has committed, and the text says why. Older clients get {@link #ELSEWHERE} instead. */
     public static final int LAGGING = 4;
 
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
     private static final int SCRATCH_LENGTH = 256;
 
     /**
-     * One command among the entries of a reply, as it lies there.
+     * One command in a reply's entries.
      *
-     * @param sessionId     of the command, or 0.
-     * @param serial        of the command, or 0.
-     * @param commandOffset among the bytes of the entries.
-     * @param commandLength in bytes.
+     * @param sessionId the command's session, or 0 if it has none.
+     * @param serial the command's sequence number in its session, or 0.
+     * @param commandOffset where the command starts in the reply's entries.
      */
     public record Entry(long index, long term, long timestampMs, long sessionId, long serial, int commandOffset, int commandLength) {
-        /** In place of the term: the bytes are the details of the entry, not its command. */
+        /** The term value that marks an entry whose bytes are a log entry's details instead of its command. */
         public static final long DETAILS_TERM = 0;
 
         private static final int HEADER_LENGTH = 5 * Long.BYTES + Integer.BYTES;
@@ -58,12 +57,12 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         private static final int SERIAL_OFFSET = 4 * Long.BYTES;
         private static final int LENGTH_OFFSET = 5 * Long.BYTES;
 
-        /** @return where the next one begins. */
+        /** Returns the offset of the next entry. */
         public int end() {
             return commandOffset + BitUtil.align(HEADER_LENGTH + commandLength, Long.BYTES) - HEADER_LENGTH;
         }
 
-        /** Appends a command, which is the one that the changes stand at. @return where the next one begins. */
+        /** Appends an entry, taking its session and sequence number from the current position of {@code changes}. Returns the next entry's offset. */
         static int write(
             final ExpandableArrayBuffer to, final int at, final long index, final long term, final long timestampMs, final Changes changes,
             final DirectBuffer command, final int offset, final int length) {
@@ -79,7 +78,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
             return entry.end();
         }
 
-        /** @return the entry there; null where its bytes are not whole. */
+        /** Reads the entry at the offset. Returns null if it is truncated. */
         static Entry read(final DirectBuffer from, final int at) {
             final int room = from.capacity() - at - HEADER_LENGTH;
             final int length = room < 0 ? -1 : from.getInt(at + LENGTH_OFFSET, ByteOrder.LITTLE_ENDIAN);
@@ -98,17 +97,16 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         }
     }
 
-    /** @param code other than {@link #OK}. */
+    /** Creates a reply without entries. */
     public static ChangesReply without(final int code, final long nextIndex, final String text) {
         return new ChangesReply(code, nextIndex, text, NONE, false);
     }
 
-    /** @return this answer to a client that wants details. */
+    /** Returns a copy of this reply that is marked as including details. */
     public ChangesReply withDetails() {
         return new ChangesReply(code, nextIndex, text, entries, true);
     }
 
-    /** @return this as bytes. */
     public byte[] encode() {
         final byte[] said = AdminFrames.text(text);
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + said.length + entries.capacity());
@@ -118,10 +116,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         return AdminFrames.copy(buffer, encoder.limit());
     }
 
-    /**
-     * @param body that a member sent; copied.
-     * @return the answer; null where the bytes are none, as of a member that does not know the request.
-     */
+    /** Decodes a reply from a copy of the body. Returns null if it is not a valid reply, for example from a member too old to know the request. */
     public static ChangesReply decode(final DirectBuffer body) {
         final UnsafeBuffer bytes = new UnsafeBuffer(AdminFrames.copy(body, body.capacity()));
         return AdminFrames.decode(bytes, ChangesReplyDecoder.TEMPLATE_ID, ChangesReplyDecoder.hasDetailsEncodingOffset(), header -> {
@@ -151,7 +146,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         return true;
     }
 
-    /** @param at where one begins: 0, or the end of another. */
+    /** Returns the entry at the offset, which must be 0 or the {@link Entry#end} of another entry. */
     public Entry entry(final int at) {
         return Entry.read(entries, at);
     }

@@ -18,38 +18,39 @@ import java.util.Set;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * What a client asks a member of: the committed commands from an index on. It stands alone, so the next one may go to another member.
+ * A client's request for the committed commands from an index on. Each request is self-contained, so the next one may go to another member.
  *
- * @param waitMs    how long the answer may take where there is nothing yet.
- * @param tableId   whose commands are wanted; {@link CommandChanges#NO_TABLE} for all commands, of any machine.
- * @param prefix    with which their keys begin; empty for all.
- * @param flags     some of the constants; 0 from clients before version 3 of the schema.
- * @param filters   of several watches that share the request; table and prefix cover them all. They follow the message, so a member of an older
- *                  release ignores them and sends more: each is an i32 table id, an i32 length and the prefix.
+ * @param waitMs how long the member may wait for new entries before it replies.
+ * @param tableId the table to watch, or {@link CommandChanges#NO_TABLE} for all commands of any state machine.
+ * @param prefix the key prefix to watch, or empty for all keys.
+ * @param flags a combination of the flag constants; 0 from clients before version 3 of the schema.
+ * @param filters the filters of several watches that share this request, all covered by the table and prefix. Each is appended to the message as an
+ *     i32 table id, an i32 length and the prefix. An older member ignores them and sends a superset.
  */
 public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] prefix, int flags, List<KeyFilter> filters) {
-    /** The client decodes batches of feature level 1. */
+    /** Flag: the client can decode batches of feature level 1. */
     public static final int EXTENDED_BATCHES = 1;
-    /** The client wants the details of entries. */
+    /** Flag: the client wants the details of entries. */
     public static final int DETAILS = 2;
-    /** The client knows {@link ChangesReply#LAGGING}. */
+    /** Flag: the client understands {@link ChangesReply#LAGGING}. */
     public static final int LAG = 4;
 
-    /** The bits from this one on hold the binary logarithm of the reply length that the client can buffer; 0 for any. */
+    /** The flag bits from this position up hold the base-2 logarithm of the reply length that the client can buffer, or 0 for no preference. */
     private static final int LENGTH_SHIFT = 3;
     private static final int REPLY_BYTES_MIN = 4 << 10;
     private static final int REPLY_BYTES_MAX = 256 << 10;
     private static final int SCRATCH_LENGTH = 256;
 
-    /** A request of one watch. */
+    /** Creates a request for a single watch. */
     public ChangesRequest(final long fromIndex, final int waitMs, final int tableId, final byte[] prefix, final int flags) {
         this(fromIndex, waitMs, tableId, prefix, flags, List.of());
     }
 
     /**
-     * @param filters  at least one.
-     * @param bytesMax of a message; if the filters do not fit, only the one that covers them is sent.
-     * @return a request for all that any of the filters selects.
+     * Creates a request for everything that any of the filters selects.
+     *
+     * @param filters one or more filters.
+     * @param bytesMax the maximum message length. If the filters do not fit, only one broader filter that covers them all is sent.
      */
     public static ChangesRequest of(final long fromIndex, final int waitMs, final int flags, final Set<KeyFilter> filters, final int bytesMax) {
         final KeyFilter cover = filters.stream().reduce(KeyFilter::cover).orElseThrow();
@@ -59,17 +60,17 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         return new ChangesRequest(fromIndex, waitMs, cover.tableId(), cover.prefix(), flags, isListed ? List.copyOf(filters) : List.of());
     }
 
-    /** @return whether some commands are left out. */
+    /** Returns true if the request filters by table or key. */
     public boolean isSelective() {
         return tableId != CommandChanges.NO_TABLE || prefix.length > 0 || !filters.isEmpty();
     }
 
-    /** @return the flags that ask for replies of about this length. Members of older releases ignore them. */
+    /** Returns the flags that ask for replies of about this length. Members of older releases ignore them. */
     public static int flagsOfReplyBytes(final long bytes) {
         return Long.numberOfTrailingZeros(Long.highestOneBit(Math.max(REPLY_BYTES_MIN, Math.min(REPLY_BYTES_MAX, bytes)))) << LENGTH_SHIFT;
     }
 
-    /** @return the length at which a reply takes no more entries. */
+    /** Returns the length in bytes after which no more entries are added to a reply. */
     public int replyBytes() {
         return flags >>> LENGTH_SHIFT == 0 ? REPLY_BYTES_MAX : (int)Math.min(REPLY_BYTES_MAX, 1L << (flags >>> LENGTH_SHIFT));
     }
@@ -78,7 +79,6 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         return (flags & flag) != 0;
     }
 
-    /** @return this as bytes. */
     public byte[] encode() {
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + prefix.length);
         final ChangesRequestEncoder encoder = new ChangesRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
@@ -93,10 +93,7 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         return AdminFrames.copy(buffer, at);
     }
 
-    /**
-     * @param length in bytes.
-     * @return the request; null where the bytes are none.
-     */
+    /** Decodes a request. Returns null if the bytes are not a valid request. */
     public static ChangesRequest decode(final DirectBuffer buffer, final int offset, final int length) {
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
         final int flagsOffset = ChangesRequestDecoder.flagsEncodingOffset();

@@ -10,12 +10,10 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.List;
 
-/**
- * Collects the entries of one {@link ChangesReply}: those that the request selects, in a form that its client decodes. One thread.
- */
+/** Collects the entries for one {@link ChangesReply}: those that the request selects, in a format that its client can decode. Not thread-safe. */
 public final class ChangesWriter implements Changes.Taker {
     private static final int REPLY_BYTES = 256 << 10;
-    /** Enough for the headers of the reply and of the message that carries it. */
+    /** Bytes reserved for the headers of the reply and of the message that carries it. */
     private static final int FRAME_BYTES = 256;
 
     private final boolean hasKeys;
@@ -29,7 +27,7 @@ public final class ChangesWriter implements Changes.Taker {
     private List<KeyFilter> filters;
     private Changes changes;
     private int length;
-    /** Entry whose details are written only if its command is selected. */
+    /** The index of the entry whose details are held back, to be written only if its command is selected. */
     private long heldIndex;
     private long undecodableIndex;
     private long lastIndex;
@@ -41,7 +39,7 @@ public final class ChangesWriter implements Changes.Taker {
     }
 
     public void begin(final ChangesRequest of, final Changes from) {
-        // A buffer of unusual length is not kept.
+        // Replace a buffer that grew unusually large.
         entries = entries == null || entries.capacity() > 2 * REPLY_BYTES ? new ExpandableArrayBuffer(REPLY_BYTES / 4) : entries;
         request = of;
         changes = from;
@@ -56,10 +54,10 @@ public final class ChangesWriter implements Changes.Taker {
         return length >= Math.min(request.replyBytes(), entriesBytesMax / 2) || undecodableIndex != 0;
     }
 
-    /** @return what was collected, or null if there is nothing to send. */
+    /** Returns a reply with the collected entries, or null if there is nothing to send. */
     public ChangesReply reply() {
         if (length > entriesBytesMax && lastOffset > 0) {
-            // The last entry needs a reply of its own.
+            // The last entry does not fit, so leave it for the next reply.
             return new ChangesReply(ChangesReply.OK, lastIndex, "", new UnsafeBuffer(entries, 0, lastOffset), false);
         }
         if (length > 0) {

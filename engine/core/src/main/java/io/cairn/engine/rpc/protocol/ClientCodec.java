@@ -11,11 +11,11 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Messages between clients and members as bytes (schema {@code client-messages.xml}) and back, every field and length checked before use. A PART
- * has its type and length in the schema's {@code status} and {@code requestBytesMax}. Owner: one thread.
+ * Encodes and decodes the messages between clients and members (schema {@code client-messages.xml}). Every field and length is validated before use.
+ * A PART stores its type and total length in the schema's {@code status} and {@code requestBytesMax} fields. Not thread-safe.
  */
 public final class ClientCodec {
-    /** Bytes before the body. A multiple of eight, so that entries stay aligned. */
+    /** Length of the prefix before a message's body. It is a multiple of eight, so that entries stay aligned. */
     public static final int PREFIX_LENGTH =
         MessageHeaderEncoder.ENCODED_LENGTH + ClientMessageEncoder.BLOCK_LENGTH + ClientMessageEncoder.bodyHeaderLength();
 
@@ -28,16 +28,13 @@ public final class ClientCodec {
     private final ClientMessageDecoder decoder = new ClientMessageDecoder();
     private long malformedCount;
 
-    /** For one thread. */
+    /** Creates a codec for use by one thread. */
     public ClientCodec() {
     }
 
     /**
-     * Encode everything but the body, which need not be in the same buffer.
-     *
-     * @param message    to encode; its own body is not looked at.
-     * @param bodyLength in bytes.
-     * @param offset     of the first byte; {@link #PREFIX_LENGTH} bytes are written.
+     * Encodes a message's prefix, writing {@link #PREFIX_LENGTH} bytes at {@code offset}. The given body is covered by the checksum but not copied,
+     * and {@code message.body} is ignored.
      */
     public void encode(
         final ClientMessage message,
@@ -71,10 +68,9 @@ public final class ClientCodec {
     }
 
     /**
-     * Decode a message.
+     * Decodes a message into {@code message}, whose body then points into the buffer.
      *
-     * @param message filled in, its body pointing into the buffer.
-     * @return false when it is of another schema, damaged, or makes no sense; it is counted then, and is to be dropped.
+     * @return false if the message is corrupt, invalid or of another schema. It is then counted, and the caller must drop it.
      */
     public boolean decode(final DirectBuffer buffer, final int offset, final int length, final ClientMessage message) {
         if (!isReadable(buffer, offset, length)) {
@@ -127,7 +123,7 @@ public final class ClientCodec {
         return crc == buffer.getInt(offset + CHECKSUM_OFFSET, LITTLE_ENDIAN);
     }
 
-    /** @return messages dropped because they are damaged, of another schema, or make no sense. */
+    /** Returns the number of messages dropped because they were corrupt, invalid or of another schema. */
     public long malformedCount() {
         return malformedCount;
     }

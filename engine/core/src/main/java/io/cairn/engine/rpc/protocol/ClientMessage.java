@@ -3,114 +3,115 @@ package io.cairn.engine.rpc.protocol;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * One message between a client and a member, decoded: schema {@code client-messages.xml}. A connection:
+ * One decoded message between a client and a member (schema {@code client-messages.xml}). A connection runs as follows:
  *
  * <pre>
  *   client                                 member
  *     | CONNECT (hello) ------------------&gt; |
- *     | &lt;---------------- CHALLENGE         |   only where the member has a secret
+ *     | &lt;---------------- CHALLENGE         |   only if the member has an authenticator
  *     | ANSWER ----------------------------&gt; |
- *     | &lt;---------------- CONNECTED (proof) |   or CLOSED with the reason and who leads
+ *     | &lt;---------------- CONNECTED (proof) |   or CLOSED, with the reason and the leader
  *     | REQUESTS --------------------------&gt; |
  *     | &lt;---------------- REPLIES           |
- *     | HEARTBEAT -------------------------&gt; |   whenever there was nothing else to say for a while
+ *     | HEARTBEAT -------------------------&gt; |   whenever the connection has been idle for a while
  *     | &lt;---------------- HEARTBEAT         |
  *     | CLOSED ----------------------------&gt; |
  * </pre>
  *
- * With a shared secret, the messages from ANSWER on are those of {@link AuthenticatedCodec} if both ends support that. With {@link #FLAG_TLS}, a
- * TLS handshake takes the place of CHALLENGE and ANSWER.
+ * <p>With a shared secret, the messages from ANSWER on use {@link AuthenticatedCodec} if both ends support it. With {@link #FLAG_TLS}, a TLS
+ * handshake replaces CHALLENGE and ANSWER.
  *
- * <p>Bodies: CONNECT, CHALLENGE and ANSWER carry what the {@code Authenticator} says; CONNECTED {@code u16 length, proof, members}; CLOSED {@code u16
- * length, reason, members}, with members as {@code id=HOST:PORT,…}; REQUESTS and REPLIES entries as of {@link RequestEntry} and {@link ReplyEntry};
- * PART bytes of such a body; ADMIN and ADMIN_REPLY bytes of the application, or to the engine {@code u8 all} and back
- * {@code u8 leads, i64 index, i64 digest}, or nothing.
+ * <p>The bodies are:
+ * <ul>
+ * <li>CONNECT, CHALLENGE and ANSWER: bytes from the {@code Authenticator}.
+ * <li>CONNECTED: {@code u16 length, proof, members}, with the members as {@code id=HOST:PORT,…}.
+ * <li>CLOSED: {@code u16 length, reason, members}.
+ * <li>REQUESTS and REPLIES: a sequence of {@link RequestEntry} or {@link ReplyEntry}.
+ * <li>PART: a piece of a longer body.
+ * <li>ADMIN and ADMIN_REPLY: the application's own bytes, or a message for the engine. A digest request is {@code u8 all}, and its reply is {@code u8
+ * leads, i64 index, i64 digest} or empty.
+ * </ul>
  */
 public final class ClientMessage {
-    /** A client asks for a connection. */
+    /** A client requests a connection. */
     public static final int CONNECT = 1;
-    /** The member asks it to prove who it is. */
+    /** The member challenges the client to authenticate. */
     public static final int CHALLENGE = 2;
-    /** It does. */
+    /** The client responds to the challenge. */
     public static final int ANSWER = 3;
-    /** The connection is open. */
+    /** The member has accepted the connection. */
     public static final int CONNECTED = 4;
-    /** It is not, or not any more. */
+    /** The connection is refused or closed. */
     public static final int CLOSED = 5;
-    /** Requests of a client. */
+    /** A batch of client requests. */
     public static final int REQUESTS = 6;
-    /** Replies of a member. */
+    /** A batch of replies from the member. */
     public static final int REPLIES = 7;
-    /** Either side lives. */
+    /** A keep-alive message, sent by either side. */
     public static final int HEARTBEAT = 8;
-    /** A request to this one member. */
+    /** An administrative request, which the connected member handles itself. */
     public static final int ADMIN = 9;
-    /** Its answer. */
+    /** The reply to an administrative request. */
     public static final int ADMIN_REPLY = 10;
-    /** A part of replies, or of an answer, that is longer than one message of the connection: only to clients that say {@link #FLAG_PARTS}. */
+    /** A piece of a REPLIES or ADMIN_REPLY body that is too long for one message. Sent only to clients that set {@link #FLAG_PARTS}. */
     public static final int PART = 11;
 
-    /** Context of an administrative request to the application that built on the engine. */
+    /** The {@link #context} of an administrative request for the application's admin handler. */
     public static final long TO_APPLICATION = 1;
-    /** Context of one to the engine itself. */
+    /** The {@link #context} of an administrative request for the engine. */
     public static final long TO_ENGINE = 2;
 
-    /** The client wants this one member, whether it leads or not. */
+    /** In CONNECT: the client wants this particular member, even if it is not the leader. */
     public static final int FLAG_ANY_MEMBER = 1;
-    /** The client sends queries and nothing else, and takes the answers of a member that does not lead. */
+    /** In CONNECT: the client sends only queries, and accepts answers from a follower. */
     public static final int FLAG_READER = 2;
-    /** The same, and takes whatever the member has applied. */
+    /** In CONNECT: the client sends only queries, and accepts answers from the member's applied state, which may be stale. */
     public static final int FLAG_LOCAL = 4;
-    /** The client puts together what comes in parts, so that short term buffers do for it. */
+    /** In CONNECT: the client reassembles {@link #PART} messages, so short term buffers are enough for its replies. */
     public static final int FLAG_PARTS = 8;
     /** In CONNECTED: the member accepts queries that need not wait for the connection's earlier commands. */
     public static final int FLAG_UNORDERED_QUERIES = 16;
     /** In CONNECT: the client receives on the socket that it sends from, so replies go to the source port of its datagrams. */
     public static final int FLAG_SHARED_SOCKET = 32;
-    /** The client wants to be admitted although the member does not lead, and is not redirected before its first request. */
+    /** In CONNECT: the client wants a standby connection. A member that is not the leader accepts it, and redirects it only at its first request. */
     public static final int FLAG_STANDBY = 64;
     /** In CONNECT: a TLS handshake follows. All further messages travel inside the session, beginning with a second CONNECT with the same flags. */
     public static final int FLAG_TLS = 128;
 
-    /** One of the types above. */
+    /** The message type, from {@link #CONNECT} to {@link #PART}. */
     public int type;
-    /** Identity of the cluster; 0 from a client that takes any. */
+    /** The cluster id, or 0 from a client that accepts any cluster. */
     public long clusterId;
-    /** Drawn by the client. */
+    /** The connection id, which the client chooses at random. */
     public long connectionId;
-    /** Whom an administrative request is for: {@link #TO_APPLICATION} or {@link #TO_ENGINE}. */
+    /** The recipient of an administrative request: {@link #TO_APPLICATION} or {@link #TO_ENGINE}. */
     public long context;
     /** In CONNECTED, HEARTBEAT and CLOSED: the term of {@link #leaderId}; 0 from a member of an earlier release. */
     public long term;
-    /** As far as the member knows; −1: none. */
+    /** The leader as far as the member knows, or -1 if it knows none. */
     public int leaderId;
-    /** Who answers. */
+    /** The id of the member that sent this message. */
     public int memberId;
-    /** Stream that the client listens on. */
+    /** The Aeron stream id on which the client receives replies. */
     public int responseStream;
-    /** Port that it listens on; 0 over shared memory. */
+    /** The UDP port on which the client receives replies; 0 over shared memory. */
     public int responsePort;
-    /** Why a connection is closed: a {@link CloseReason}. */
+    /** In CLOSED: the {@link CloseReason}. */
     public int status;
-    /** Requests that the client may leave unanswered. */
+    /** The maximum number of unanswered requests that the client may have. */
     public int inFlightMax;
-    /** Longest payload of a request. */
+    /** The maximum length of a request's payload, in bytes. */
     public int requestBytesMax;
-    /** In PART: the type of the whole message. */
+    /** In PART: the type of the reassembled message. */
     public int partType;
-    /** In PART: the length of the whole body. */
+    /** In PART: the length of the reassembled body. */
     public int wholeLength;
-    /** Some of the flags above. */
+    /** A combination of the {@code FLAG_} constants. */
     public int flags;
-    /** The body, valid while the message is. */
+    /** A view of the body in the receive buffer, valid only while the message is being handled. */
     public final UnsafeBuffer body = new UnsafeBuffer(0, 0);
 
-    /**
-     * Start anew.
-     *
-     * @param newConnection the connection it is about.
-     * @return this, with everything else zero.
-     */
+    /** Prepares this object for a new message on the given connection, and returns it. Member ids become -1 and the other numeric fields 0. */
     public ClientMessage reset(final int newType, final long newConnection) {
         type = newType;
         clusterId = 0;
@@ -130,7 +131,7 @@ public final class ClientMessage {
         return this;
     }
 
-    /** No type has both {@link #context} and {@link #term}, so they share a field on the wire. */
+    /** No message type has both {@link #context} and {@link #term}, so they share a field on the wire. */
     long contextOrTerm() {
         return hasTerm() ? term : context;
     }

@@ -1,34 +1,32 @@
 package io.cairn.engine.rpc.protocol;
 
-/**
- * Why a connection is refused or closed. Codes of the wire: never renumbered.
- */
+/** The reasons for refusing or closing a connection. These codes are sent on the wire, so never renumber them. */
 public final class CloseReason {
-    /** The client left. */
+    /** The client closed the connection. */
     public static final int GOODBYE = 0;
-    /** The member does not lead; it says who does, if it knows. */
+    /** The member is not the leader. The message names the leader, if it is known. */
     public static final int NOT_LEADER = 1;
-    /** The member stops. */
+    /** The member is shutting down. */
     public static final int STOPPING = 2;
-    /** All places are taken. */
+    /** The member has no capacity for another connection. */
     public static final int FULL = 3;
-    /** The client was silent, or did not read, for too long. */
+    /** The client sent nothing, or did not read its replies, for too long. */
     public static final int TIMED_OUT = 4;
-    /** The client said something that makes no sense, or more than it may. */
+    /** The client sent an invalid message or exceeded a limit. */
     public static final int VIOLATION = 5;
-    /** The client did not prove who it is. Trying again does not help. */
+    /** The client failed to authenticate. Retrying does not help. */
     public static final int NOT_AUTHENTICATED = 6;
-    /** The client wants another cluster. Trying again does not help. */
+    /** The client expects a different cluster id. Retrying does not help. */
     public static final int WRONG_CLUSTER = 7;
     /** The client's certificate lacks the role for its last administrative request. */
     public static final int PERMISSION_DENIED = 8;
-    /** How the explanation of {@link #PERMISSION_DENIED} begins. */
+    /** The prefix of the text that accompanies {@link #PERMISSION_DENIED}. */
     public static final String PERMISSION_DENIED_TEXT = "permission denied: ";
 
     private CloseReason() {
     }
 
-    /** @return true when the same client will always get the same answer. */
+    /** Returns true if retrying cannot help, because the same client would be refused again. */
     public static boolean isFinal(final int reason) {
         return reason == NOT_AUTHENTICATED || reason == WRONG_CLUSTER;
     }

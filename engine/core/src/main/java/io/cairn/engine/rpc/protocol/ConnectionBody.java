@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Body of CONNECTED and CLOSED: {@code u16 length, bytes, members}, with the members as text, {@code id=HOST:PORT} separated by commas; a member
- * whose endpoint is not known has none. Control path.
+ * Encodes and decodes the body of CONNECTED and CLOSED: {@code u16 length, bytes, members}. The members are text, {@code id=HOST:PORT} separated by
+ * commas, with an empty endpoint if it is unknown. This is not on the data path, so it allocates.
  */
 public final class ConnectionBody {
     private static final int LENGTH_BYTES = 2;
@@ -20,10 +20,10 @@ public final class ConnectionBody {
     }
 
     /**
-     * Encode an answer.
+     * Encodes a body.
      *
-     * @param first         bytes in front of the configuration.
-     * @param configuration the members, or null where the client may not know them.
+     * @param first the member's authentication proof in CONNECTED, or the reason text in CLOSED.
+     * @param configuration the members, or null to withhold them from the client.
      */
     public static byte[] encode(final byte[] first, final ClusterConfiguration configuration) {
         final byte[] members = members(configuration).getBytes(StandardCharsets.UTF_8);
@@ -45,7 +45,7 @@ public final class ConnectionBody {
         return text.toString();
     }
 
-    /** @return what comes before the members; empty where the body makes no sense. */
+    /** Returns the proof or reason that precedes the member list. It is empty or truncated if the body is malformed. */
     public static byte[] first(final DirectBuffer body) {
         final byte[] first = new byte[firstLength(body)];
         if (first.length > 0) {
@@ -61,7 +61,7 @@ public final class ConnectionBody {
         return Math.min(body.getShort(0, ByteOrder.LITTLE_ENDIAN) & 0xFFFF, body.capacity() - LENGTH_BYTES);
     }
 
-    /** @return endpoints by id, empty for one that is not known; no entry for what makes no sense. */
+    /** Returns the members' endpoints by id, with an empty string for an unknown endpoint. Malformed entries are skipped. */
     public static Map<Integer, String> members(final DirectBuffer body) {
         final Map<Integer, String> members = new TreeMap<>();
         final int from = LENGTH_BYTES + firstLength(body);

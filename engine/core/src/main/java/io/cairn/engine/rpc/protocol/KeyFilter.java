@@ -6,15 +6,15 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
 
-/** The keys that one watch selects: those of a table, or of all tables, that begin with a prefix. Immutable. */
+/** Selects the keys of one watch: those that start with a prefix, in one table or in all tables. Immutable. */
 public final class KeyFilter {
     private final int tableId;
     private final byte[] prefix;
     private final Bytes prefixBytes;
 
     /**
-     * @param tableId {@link CommandChanges#NO_TABLE} for all tables.
-     * @param prefix  not changed afterwards.
+     * @param tableId the table, or {@link CommandChanges#NO_TABLE} for all tables.
+     * @param prefix the key prefix, which the caller must not modify afterwards.
      */
     public KeyFilter(final int tableId, final byte[] prefix) {
         this.tableId = tableId;
@@ -30,17 +30,17 @@ public final class KeyFilter {
         return prefix;
     }
 
-    /** @return whether some commands are left out. */
+    /** Returns true if the filter restricts the table or the key. */
     public boolean isSelective() {
         return tableId != CommandChanges.NO_TABLE || prefix.length > 0;
     }
 
-    /** @return whether the current operation is selected. */
+    /** Returns true if the filter selects the cursor's current operation. */
     public boolean matches(final CommandChanges operation) {
         return operation.concerns(tableId, prefixBytes);
     }
 
-    /** @return the narrowest filter that selects all that this one and the other do. */
+    /** Returns the narrowest filter that selects everything that either filter selects. */
     KeyFilter cover(final KeyFilter other) {
         final int mismatch = Arrays.mismatch(prefix, other.prefix);
         return new KeyFilter(tableId == other.tableId ? tableId : CommandChanges.NO_TABLE, mismatch < 0 ? prefix : Arrays.copyOf(prefix, mismatch));

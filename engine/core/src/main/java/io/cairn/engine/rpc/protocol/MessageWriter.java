@@ -10,8 +10,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Encodes and offers the messages of one end of a connection: with a checksum at first, and after the handshake with a MAC or inside a TLS session.
- * Owner: one thread.
+ * Encodes and offers the outgoing messages of one end of a connection. They carry a checksum at first. After the handshake they may carry a MAC or
+ * travel inside a TLS session. Not thread-safe.
  */
 public final class MessageWriter {
     private final ClientCodec codec;
@@ -20,31 +20,31 @@ public final class MessageWriter {
     private AuthenticatedCodec authenticated;
     private TlsSession tls;
 
-    /** @param codec of the owner's thread. */
+    /** @param codec a codec that belongs to the same thread. */
     public MessageWriter(final ClientCodec codec) {
         this.codec = codec;
     }
 
-    /** @param with encodes all further messages; null to go on without MACs. */
+    /** Adds MACs to all further messages, unless the codec is null. */
     public void authenticate(final AuthenticatedCodec with) {
         authenticated = with;
     }
 
-    /** @param session carries all further messages. */
+    /** Sends all further messages through the TLS session. */
     public void encrypt(final TlsSession session) {
         tls = session;
     }
 
-    /** @return the longest body that fits one datagram. */
+    /** Returns the length of the longest body that fits in one datagram. */
     public int frameBytesMax(final ExclusivePublication publication) {
         return publication.maxPayloadLength() - ClientCodec.PREFIX_LENGTH - (tls == null ? 0 : BitUtil.align(TlsSession.OVERHEAD, Long.BYTES));
     }
 
-    /** @return the result of {@link Publication#offer}. */
+    /** Encodes and offers a message. Returns a positive value on success, otherwise an error code of {@link Publication#offer}. */
     public long offer(
         final ExclusivePublication publication, final ClientMessage message, final DirectBuffer body, final int offset, final int length) {
         if (publication.isConnected() && publication.availableWindow() <= 0) {
-            // A long message is not hashed again in every cycle while it waits.
+            // Check for back pressure first, so that a long message is not hashed again on every retry.
             return Publication.BACK_PRESSURED;
         }
         if (authenticated == null) {
@@ -63,7 +63,7 @@ public final class MessageWriter {
         return result;
     }
 
-    /** A message that the session takes counts as sent, even if a part of its ciphertext has to wait. */
+    /** Sends through the TLS session. A message that the session accepts counts as sent, even if some of its ciphertext is still pending. */
     private long offerEncrypted(final ExclusivePublication publication, final DirectBuffer body, final int offset, final int length) {
         if (!publication.isConnected()) {
             return publication.isClosed() ? Publication.CLOSED : Publication.NOT_CONNECTED;

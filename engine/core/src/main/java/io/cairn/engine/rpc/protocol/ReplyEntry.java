@@ -5,8 +5,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * One reply in the body of {@link ClientMessage#REPLIES}: what lies in a client's reply ring, with the length of its body, padded to eight bytes.
- * Little-endian.
+ * The layout of one reply in the body of {@link ClientMessage#REPLIES}. It is a record of the client's reply ring with the body length filled in,
+ * padded to eight bytes. Little-endian.
  *
  * <pre>
  *   0        8        16       20       24
@@ -16,7 +16,7 @@ import org.agrona.MutableDirectBuffer;
  * </pre>
  */
 public final class ReplyEntry {
-    /** Offset of the body. */
+    /** Length of the header, which is also the offset of the body. */
     public static final int HEADER_LENGTH = 24;
 
     private static final int ALIGNMENT = 8;
@@ -24,46 +24,28 @@ public final class ReplyEntry {
     private ReplyEntry() {
     }
 
-    /**
-     * @param bodyLength in bytes.
-     * @return what an entry takes.
-     */
+    /** Returns the length of an entry with this body length, including header and padding. */
     public static int alignedLength(final int bodyLength) {
         return BitUtil.align(HEADER_LENGTH + bodyLength, ALIGNMENT);
     }
 
-    /**
-     * @param entryBytesMax what an entry may take.
-     * @return the longest body of one.
-     */
+    /** Returns the longest body whose entry fits in {@code entryBytesMax} bytes. */
     public static int bodyBytesMax(final int entryBytesMax) {
         return (entryBytesMax & -ALIGNMENT) - HEADER_LENGTH;
     }
 
-    /**
-     * Copy a reply as it lies in the ring.
-     *
-     * @param replyAt where the reply begins.
-     */
+    /** Copies a reply from the reply ring at {@code replyAt} into an entry, and fills in its body length. */
     public static void copy(final MutableDirectBuffer buffer, final int offset, final DirectBuffer reply, final int replyAt, final int length) {
         buffer.putBytes(offset, reply, replyAt, length);
         buffer.putInt(offset + 20, length - HEADER_LENGTH);
     }
 
-    /**
-     * Make an entry of a reply where it lies in the ring, whose records are padded as entries are.
-     *
-     * @param at where the reply begins.
-     */
+    /** Turns a reply in the ring into an entry, without copying, by filling in its body length. Ring records have the same padding as entries. */
     public static void completeInPlace(final MutableDirectBuffer reply, final int at, final int length) {
         reply.putInt(at + 20, length - HEADER_LENGTH);
     }
 
-    /**
-     * Whether an entry lies within its body.
-     *
-     * @return true when header, body and padding are there.
-     */
+    /** Returns true if the entry's header, body and padding all lie within the message body. */
     public static boolean isWhole(final DirectBuffer body, final int offset) {
         final int available = body.capacity() - offset;
         if (available < HEADER_LENGTH) {

@@ -5,7 +5,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * One request in the body of {@link ClientMessage#REQUESTS}, as many as there are, one behind the other, padded to eight bytes. Little-endian.
+ * The layout of one request in the body of {@link ClientMessage#REQUESTS}. Requests follow each other, each padded to eight bytes. Little-endian.
  *
  * <pre>
  *   0        8            12       16      20     24
@@ -14,10 +14,10 @@ import org.agrona.MutableDirectBuffer;
  *   +--------+------------+--------+-------+------+------------
  * </pre>
  *
- * Length is that of the payload; types and flags are those of the ingress ring, and so is the payload.
+ * <p>{@code length} is the payload's length. The type, the flags and the payload have the same format as in the ingress ring.
  */
 public final class RequestEntry {
-    /** Offset of the payload. */
+    /** Length of the header, which is also the offset of the payload. */
     public static final int HEADER_LENGTH = 24;
 
     private static final int ALIGNMENT = 8;
@@ -25,19 +25,16 @@ public final class RequestEntry {
     private RequestEntry() {
     }
 
-    /**
-     * @param payloadLength in bytes.
-     * @return what an entry takes.
-     */
+    /** Returns the length of an entry with this payload length, including header and padding. */
     public static int alignedLength(final int payloadLength) {
         return BitUtil.align(HEADER_LENGTH + payloadLength, ALIGNMENT);
     }
 
     /**
-     * @param correlationId echoed in the reply.
-     * @param payloadCrc    CRC32C of the payload.
-     * @param flags         of the ingress ring.
-     * @param type          of the ingress ring.
+     * Writes an entry's header.
+     *
+     * @param correlationId a value that the reply echoes.
+     * @param payloadCrc the CRC32C of the payload.
      */
     public static void encodeHeader(
         final MutableDirectBuffer buffer,
@@ -54,11 +51,7 @@ public final class RequestEntry {
         buffer.putInt(offset + 20, type);
     }
 
-    /**
-     * Whether an entry lies within its body.
-     *
-     * @return true when header, payload and padding are there.
-     */
+    /** Returns true if the entry's header, payload and padding all lie within the message body. */
     public static boolean isWhole(final DirectBuffer body, final int offset) {
         final int available = body.capacity() - offset;
         if (available < HEADER_LENGTH) {
@@ -68,12 +61,10 @@ public final class RequestEntry {
         return length >= 0 && length <= available - HEADER_LENGTH && alignedLength(length) <= available;
     }
 
-    /** @return echoed in the reply. */
     public static long correlationId(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset);
     }
 
-    /** @return CRC32C of the payload. */
     public static int payloadCrc(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 8);
     }
@@ -82,17 +73,14 @@ public final class RequestEntry {
         return buffer.getInt(offset + 12);
     }
 
-    /** @return flags of the ingress ring. */
     public static int flags(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 16);
     }
 
-    /** @return type of the ingress ring. */
     public static int type(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 20);
     }
 
-    /** @param flags of the ingress ring. */
     public static void flags(final MutableDirectBuffer buffer, final int offset, final int flags) {
         buffer.putInt(offset + 16, flags);
     }

@@ -11,30 +11,29 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A member's answer to a {@link VersionRequest}.
+ * A member's reply to a {@link VersionRequest}.
  *
- * @param code      of the constants.
- * @param versionId to ask again; 0 where there is none.
- * @param index     last entry that the version includes.
- * @param text      a sentence for a person, where there is no version.
- * @param body      answer of the state machine.
+ * @param code {@link #OK}, {@link #ELSEWHERE} or {@link #GONE}.
+ * @param versionId the id for further requests, or 0 if there is no version.
+ * @param index the last log index that the version includes.
+ * @param text a human-readable explanation, if there is no version.
+ * @param body the state machine's answer to the query.
  */
 public record VersionReply(int code, long versionId, long index, int status, String text, DirectBuffer body) {
-    /** The version answered, or is kept. */
+    /** The version is pinned, and the query, if any, was answered. */
     public static final int OK = 0;
-    /** This member cannot make a version now; another one may. */
+    /** This member cannot pin a version now, but another one may. */
     public static final int ELSEWHERE = 1;
-    /** The version is not held any more. */
+    /** The member no longer holds the version. */
     public static final int GONE = 2;
 
     private static final int SCRATCH_LENGTH = 256;
 
-    /** @param code other than {@link #OK}. */
+    /** Creates a failure reply, which has no version and no body. */
     public static VersionReply without(final int code, final String text) {
         return new VersionReply(code, 0, 0, 0, text, new UnsafeBuffer(0, 0));
     }
 
-    /** @return this as bytes. */
     public byte[] encode() {
         final byte[] said = AdminFrames.text(text);
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + said.length + body.capacity());
@@ -43,10 +42,7 @@ public record VersionReply(int code, long versionId, long index, int status, Str
         return AdminFrames.copy(buffer, encoder.limit());
     }
 
-    /**
-     * @param received from a member; copied.
-     * @return the answer; null where the bytes are none, as of a member that does not know the request.
-     */
+    /** Decodes a reply from a copy of the bytes. Returns null if it is not a valid reply, for example from a member too old to know the request. */
     public static VersionReply decode(final DirectBuffer received) {
         final UnsafeBuffer bytes = new UnsafeBuffer(AdminFrames.copy(received, received.capacity()));
         return AdminFrames.decode(bytes, VersionReplyDecoder.TEMPLATE_ID, VersionReplyDecoder.BLOCK_LENGTH, header -> {

@@ -9,25 +9,27 @@ import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * What a client asks of a version that a member holds for it.
+ * A client's request to create, query or release a version: a consistent view that a member pins for the client.
  *
- * @param versionId  0 for a new one.
- * @param kind       of a new one: a constant.
- * @param leastIndex that a new one must include.
- * @param isLast     the version is not needed any more.
- * @param query      of the state machine; empty for none.
+ * @param versionId the version's id, or 0 to create one.
+ * @param kind {@link #STATE} or {@link #SNAPSHOTS}, for a new version.
+ * @param leastIndex the log index that a new version must include.
+ * @param isLast true to release the version.
+ * @param query the query to run, or empty for none.
  */
 public record VersionRequest(long versionId, int kind, long leastIndex, boolean isLast, byte[] query) {
-    /** The newest state, and queries of the state machine. */
+    /** A version of the latest state, which answers state machine queries. */
     public static final int STATE = 0;
-    /** The snapshots and log of the member, and queries of {@code BackupSession}. */
+    /** A version of the member's snapshots and log, which answers {@code BackupSession} queries. */
     public static final int SNAPSHOTS = 1;
 
     private static final int SCRATCH_LENGTH = 256;
-    /** A query that fills its field continues after the message, to the end of the request: a scan has up to four of the longest keys. */
+    /**
+     * Capacity of the query field. A query that fills it continues after the SBE message, to the end of the request, because a scan can contain four
+     * keys of the maximum length.
+     */
     private static final int QUERY_FIELD_LENGTH = 32 * 1024;
 
-    /** @return this as bytes. */
     public byte[] encode() {
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + query.length);
         final VersionRequestEncoder encoder = new VersionRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
@@ -37,10 +39,7 @@ public record VersionRequest(long versionId, int kind, long leastIndex, boolean 
         return AdminFrames.copy(buffer, encoder.limit() + query.length - inField);
     }
 
-    /**
-     * @param length in bytes.
-     * @return the request; null where the bytes are none.
-     */
+    /** Decodes a request. Returns null if the bytes are not a valid request. */
     public static VersionRequest decode(final DirectBuffer buffer, final int offset, final int length) {
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
         return AdminFrames.decode(bytes, VersionRequestDecoder.TEMPLATE_ID, VersionRequestDecoder.BLOCK_LENGTH, header -> {
