@@ -9,9 +9,9 @@ import io.cairn.engine.client.WriteBatch;
 import java.util.List;
 
 /**
- * Calls to one table of Cairn, and to no other.
+ * A benchmark client that accesses exactly one table of a Cairn store.
  *
- * @param table of that store, or the store itself for its default table.
+ * @param table a table of {@code store}, or the store itself for its default table.
  */
 public record CairnCalls(KeyValueStore store, KeyValueTable table) implements SharedStore.Client {
     @Override

@@ -7,8 +7,8 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Writes order records as JSON, without allocation. A record has its id and the time of its last change; longer ones add status, customer, total,
- * address and as many items as fit. Numbers and words are drawn independently for each record. One thread.
+ * Generates JSON order records without allocating. Every record has an id and an update time. Longer ones add status, customer, total, address and as
+ * many items as fit. Field values are drawn independently for each record. Not thread-safe.
  *
  * <pre>
  * {"id":7,"updatedAt":1767225600123,"status":"paid","customerId":48213,"currency":"EUR","total":59.97,"items":[{"sku":"SKU-4821937",...}]}
@@ -32,11 +32,14 @@ final class JsonOrders {
     private static final byte[][] QUANTITY = choices(",\"quantity\":%s,\"unitPrice\":", "1", "1", "1", "1", "2", "2", "3", "4");
     private static final byte[][] ITEM_END = choices(".%s,\"giftWrap\":false}", "99", "99", "95", "49", "00", "50", "90", "29");
 
-    /** A part is added if this many bytes are missing, about half of its length, so that records have the requested length on average. */
+    /**
+     * A part is appended if the record is at least this many bytes short of its target. Each threshold is about half of the part's length, so records
+     * have the target length on average.
+     */
     private static final int FIELD_BYTES = 14;
     private static final int ITEM_BYTES = 47;
     private static final int ADDRESS_RECORD_BYTES = 300;
-    /** More than a record exceeds its requested length by. */
+    /** Upper bound on the number of bytes by which a record exceeds its target length. */
     static final int EXCESS_BYTES = 100;
     private static final long FIRST_TIME_MS = 1_767_225_600_000L;
     private static final long DAY_MS = 86_400_000;
@@ -49,7 +52,7 @@ final class JsonOrders {
     private long timeMs;
     private int length;
 
-    /** @param buffer receives each record at offset 0. */
+    /** Creates a generator that writes each record to {@code buffer} at offset 0. */
     JsonOrders(final SplittableRandom random, final byte[] buffer) {
         this.random = random;
         text = new UnsafeBuffer(buffer);
@@ -65,10 +68,8 @@ final class JsonOrders {
     }
 
     /**
-     * Writes a record with a later time than all before it, so an overwrite always changes the value.
-     *
-     * @param targetBytes about how long it should be.
-     * @return its length.
+     * Writes a record of about {@code targetBytes} and returns its actual length. The timestamp increases with every record, so an overwrite always
+     * changes the value.
      */
     int write(final int number, final int targetBytes) {
         length = 0;
@@ -100,7 +101,9 @@ final class JsonOrders {
         return length;
     }
 
-    /** Whether the value is a whole record with that id. Only the last byte of a record is a line feed. */
+    /**
+     * Returns true if the value is a complete record with the given id. Truncation is detectable because only a record's last byte is a line feed.
+     */
     static boolean isRecordOf(final int number, final byte[] value) {
         long id = 0;
         int index = ID.length;
@@ -114,7 +117,7 @@ final class JsonOrders {
         append(SKU).append(draw(0, PRODUCTS)).appendAny(CATEGORY).appendAny(QUANTITY).append(draw(1, 100)).appendAny(ITEM_END);
     }
 
-    /** Without the division of {@code nextInt(from, to)}, which would take much of a record's time. */
+    /** Returns a random int in [from, to). Avoids {@code nextInt(from, to)}, whose division would dominate the cost of a record. */
     private int draw(final int from, final int to) {
         return from + (int) (Integer.toUnsignedLong(random.nextInt()) * (to - from) >>> Integer.SIZE);
     }

@@ -5,9 +5,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The shares of gets, scans and puts among the calls. Immutable. */
+/** The proportions of gets, scans and puts in a workload. Immutable. */
 public final class Mix {
-    /** What a call does. */
+    /** The type of a call to the store. */
     public enum Operation {
         GET, SCAN, PUT
     }
@@ -15,7 +15,7 @@ public final class Mix {
     private static final Operation[] OPERATIONS = Operation.values();
 
     private final int[] parts;
-    /** Null if there are several operations. */
+    /** The mix's only operation, or null if it has several. */
     private final Operation only;
 
     private Mix(final int[] parts) {
@@ -46,12 +46,12 @@ public final class Mix {
         return OPERATIONS[index];
     }
 
-    /** Those with a share above zero. */
+    /** Returns the operations that have a non-zero share. */
     public List<Operation> operations() {
         return Stream.of(OPERATIONS).filter(operation -> parts[operation.ordinal()] > 0).toList();
     }
 
-    /** From 0 to 1. */
+    /** Returns the operation's share of all calls, from 0 to 1. */
     public double share(final Operation operation) {
         return (double) parts[operation.ordinal()] / Notation.WHOLE;
     }

@@ -13,16 +13,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Reads and writes the numbers of a workload file. Text that is malformed, ambiguous or out of range causes an {@link IllegalArgumentException}
- * whose message says how to write it.
+ * Parses and formats the numbers in a workload file. Malformed, ambiguous or out-of-range text causes an {@link IllegalArgumentException} whose
+ * message explains the expected form.
  */
 final class Notation {
-    /** Shares are counted in hundredths of a percent. */
+    /** The value of 100 %. Shares are counted in hundredths of a percent. */
     static final int WHOLE = 10_000;
 
     private static final Pattern QUANTITY = Pattern.compile("(\\d{1,18}(?:\\.\\d{1,9})?) ?(\\p{L}*)");
     private static final Pattern GROUPED = Pattern.compile("[1-9]\\d{0,2}([,_' ]\\d{3}){1,5}");
-    /** A thousands separator in some countries, a decimal point in others. */
+    /** Matches numbers such as 1.000, in which the point could be a thousands separator or a decimal point. */
     private static final Pattern AMBIGUOUS = Pattern.compile("[1-9]\\d{0,2}\\.\\d{3}");
     private static final Pattern SHARE_LAST = Pattern.compile("(.*?)[ :=(]+(\\d{1,3}(?:\\.\\d{1,2})?) ?%\\)?");
     private static final Pattern SHARE_FIRST = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,2})?) ?%[ :=]*(.+)");
@@ -77,7 +77,7 @@ final class Notation {
         return value.longValue();
     }
 
-    /** Items with percentages that add up to 100, or a single item without one. */
+    /** Parses a list of items whose percentages add up to 100, or a single item without a percentage. */
     static List<Share> shares(final String text, final String example) {
         require(!text.matches(".*\\d,\\d.*"), "write numbers without commas, such as " + example);
         final String[] items = text.split(" ?[,;] ?");
@@ -107,7 +107,7 @@ final class Notation {
         return BigDecimal.valueOf(parts, 2).stripTrailingZeros().toPlainString();
     }
 
-    /** In the largest unit that gives a whole number. */
+    /** Formats a duration in the largest unit that divides it exactly. */
     static String duration(final long ns) {
         final String unit = ns == 0 ? "s" :
             Stream.of("h", "min", "s", "ms", "us").filter(name -> ns % DURATIONS.get(name) == 0).findFirst().orElse("ns");

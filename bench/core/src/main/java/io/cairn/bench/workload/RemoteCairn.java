@@ -11,8 +11,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * A running cluster that may hold somebody's data. All calls go to a new table with a random name, which is dropped at the end, also when the JVM is
- * interrupted. Table ids are never reused, so a call that arrives after the drop cannot reach another table.
+ * Runs a workload against an existing cluster, which may hold real data. All calls go to a new table with a random name, which is dropped on close or
+ * at JVM shutdown. Table ids are never reused, so a call that arrives after the drop cannot reach another table.
  */
 public final class RemoteCairn implements SharedStore {
     private final Supplier<CairnClientContext> context;
@@ -20,10 +20,10 @@ public final class RemoteCairn implements SharedStore {
     private CairnClient client;
     private KeyValueStore store;
     private KeyValueTable table;
-    /** Null unless the table may exist. Guarded by this. */
+    /** Name of the temporary table while it may exist, and otherwise null. Guarded by {@code this}. */
     private String tableName;
 
-    /** @param context makes the context of each connection. */
+    /** Creates a store that gets the settings for each connection from {@code context}. */
     public RemoteCairn(final Supplier<CairnClientContext> context) {
         this.context = context;
     }
@@ -33,13 +33,13 @@ public final class RemoteCairn implements SharedStore {
         return "a running cluster with its own settings; one shared CairnClient.keyValueStore(), a temporary table";
     }
 
-    /** Ignores both arguments: the cluster has its own directories and durability. */
+    /** Connects and creates the table. Both arguments are ignored, because the cluster has its own directories and durability. */
     @Override
     public synchronized void open(final Path directory, final boolean isSynced) {
         Runtime.getRuntime().addShutdownHook(onExit);
         client = CairnClient.connect(context.get());
         store = client.keyValueStore();
-        // Noted first, because a request that times out may still create the table.
+        // Record the name first, because a request that times out may still create the table.
         tableName = "cairn-bench-" + UUID.randomUUID();
         table = store.createTable(tableName);
     }
@@ -79,7 +79,7 @@ public final class RemoteCairn implements SharedStore {
             try {
                 Runtime.getRuntime().removeShutdownHook(onExit);
             } catch (final IllegalStateException ex) {
-                // The JVM is exiting, and the hook has nothing left to do.
+                // The JVM is already shutting down, and the hook will find no table to drop.
             }
         }
     }

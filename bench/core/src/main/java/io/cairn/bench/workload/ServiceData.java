@@ -11,14 +11,16 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Keys and values of a workload. Keys are text of 30 to 34 bytes with shared prefixes, such as {@code tenant/2a/user/9e3779b1/profile};
- * consecutive numbers are scattered over the key space. A value is random bytes between its key's number and its own length, or a JSON record
- * with that number, so that every read can be checked. Each thread has its own instance.
+ * Generates a workload's keys and values. Keys are text of 30 to 34 bytes with shared prefixes, such as {@code tenant/2a/user/9e3779b1/profile}, and
+ * consecutive key numbers are scattered over the key space.
+ *
+ * <p>Every read can be validated: a random value starts with its key number and ends with its own length, and a JSON value has the key number as its
+ * id. Each thread needs its own instance.
  */
 public final class ServiceData {
-    /** The longest key. */
+    /** Maximum length of a generated key. */
     public static final int KEY_BYTES_MAX = 34;
-    /** Mean length of a key and its value in the service workload. */
+    /** Mean combined length of a key and its value in the service workload. */
     public static final int ENTRY_BYTES = 360;
 
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -26,7 +28,7 @@ public final class ServiceData {
     private static final byte[] DIGITS = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     private static final int TENANT_OFFSET = 7;
     private static final int USER_OFFSET = 15;
-    /** Odd, so that multiplying by it maps different numbers to different users. */
+    /** An odd multiplier, so that distinct key numbers map to distinct user ids. */
     private static final int SCATTER = 0x9E3779B1;
 
     private final byte[][] keys = Stream.of("orders", "profile", "addresses", "last-login")
@@ -34,10 +36,10 @@ public final class ServiceData {
     private final byte[] scratch;
     private final ValueSizes sizes;
     private final SplittableRandom random;
-    /** Null for random values. */
+    /** Generates JSON values; null if values are random bytes. */
     private final JsonOrders orders;
 
-    /** With the value sizes of the service workload. */
+    /** Creates a generator with the value sizes of the service workload. */
     public ServiceData(final long seed, final boolean isJson) {
         this(seed, ValueSizes.SERVICE, isJson);
     }
@@ -49,7 +51,10 @@ public final class ServiceData {
         orders = isJson ? new JsonOrders(random, scratch) : null;
     }
 
-    /** The key, valid until the next call. It is computed because a table of keys would add cache misses to every operation. */
+    /**
+     * Returns the key for a number, in an array that is valid until the next call. Keys are computed because a lookup table would add cache misses to
+     * every operation.
+     */
     public byte[] key(final int number) {
         final long mixed = KeyBytes.mix(number);
         final byte[] key = keys[(int) (mixed >>> 62)];
@@ -65,15 +70,15 @@ public final class ServiceData {
     }
 
     /**
-     * A new value of a newly drawn length; JSON ends at the nearest field. Only the result is allocated, because the stores take arrays of the exact
-     * length.
+     * Returns a new value of random length; a JSON value is rounded to a field boundary. The returned array is the only allocation, and is needed
+     * because the stores take arrays of the exact length.
      */
     public byte[] value(final int number) {
         final int length = sizes.draw(random);
         return Arrays.copyOf(scratch, orders != null ? orders.write(number, length) : writeRandom(number, length));
     }
 
-    /** Every byte is drawn anew: slices of a shared pool would repeat within a page, and so compress. */
+    /** Writes fresh random bytes. Slices of a shared random pool would repeat within a page and become compressible. */
     private int writeRandom(final int number, final int length) {
         for (int offset = 0; offset < length; offset += Long.BYTES) {
             LONG.set(scratch, offset, random.nextLong());

@@ -10,20 +10,18 @@ import org.agrona.CloseHelper;
 import java.nio.file.Path;
 import java.util.Map;
 
-/**
- * An embedded Cairn, through one {@link KeyValueStore} that all threads share.
- */
+/** An embedded Cairn engine that all workload threads access through one shared {@link KeyValueStore}. */
 public final class SharedCairn implements SharedStore {
     private final EngineSettings settings;
     private StorageEngine engine;
     private KeyValueStore store;
 
-    /** With default settings except the given keys. */
+    /** Creates a store with default settings, except for the given overrides. */
     public SharedCairn(final Map<String, String> overrides) {
         this(new EngineSettings(null, null, null, overrides));
     }
 
-    /** If the settings have a durability, it applies whatever {@link #open} is told. */
+    /** Creates a store with the given settings. If they specify a durability, it overrides the {@code isSynced} argument of {@link #open}. */
     public SharedCairn(final EngineSettings settings) {
         this.settings = settings;
     }
@@ -47,7 +45,7 @@ public final class SharedCairn implements SharedStore {
         return new CairnCalls(store, store);
     }
 
-    /** Null unless it is open. */
+    /** Returns the engine, or null if the store is not open. */
     public StorageEngine engine() {
         return engine;
     }

@@ -6,24 +6,24 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A store that many threads share through blocking calls on byte arrays. Everything that is read is copied to the heap. One thread opens and closes
- * it, possibly several times.
+ * A store under test that many threads share through blocking calls on byte arrays. Reads copy their results to the heap. One thread opens and closes
+ * the store, possibly several times.
  */
 public interface SharedStore {
-    /** One thread's access. Arguments may be reused when a call has returned. */
+    /** A handle for use by one thread. The caller may reuse argument arrays after a call returns. */
     interface Client extends AutoCloseable {
-        /** The value, or null. */
+        /** Returns the key's value, or null if the key is absent. */
         byte[] get(byte[] key) throws Exception;
 
         void put(byte[] key, byte[] value) throws Exception;
 
-        /** Writes one atomic batch. */
+        /** Writes the rows in one atomic batch. */
         void putAll(List<Row> rows) throws Exception;
 
         /** Deletes keys in one atomic batch. */
         void deleteAll(List<byte[]> keys) throws Exception;
 
-        /** Rows in key order, starting at {@code from} inclusive. */
+        /** Returns up to {@code rowsMax} rows in key order, starting at {@code from} inclusive. */
         List<Row> scan(byte[] from, int rowsMax) throws Exception;
 
         @Override
@@ -31,20 +31,20 @@ public interface SharedStore {
         }
     }
 
-    /** Version and settings, on one line. */
+    /** Returns the product's version and settings on one line. */
     String configuration();
 
-    /** Opens or creates it; if {@code isSynced}, a write returns only after an fsync. */
+    /** Opens or creates the store. If {@code isSynced} is true, a write returns only after an fsync. */
     void open(Path directory, boolean isSynced) throws Exception;
 
-    /** Called by the thread that will use the client. */
+    /** Creates a client. Must be called by the thread that will use it. */
     Client newClient();
 
-    /** Does what the product advises after a bulk load. */
+    /** Performs the maintenance that the product recommends after a bulk load. */
     default void finishLoad() throws Exception {
     }
 
-    /** Gives back the disk of deleted rows, where the product can do that in place. */
+    /** Reclaims the disk space of deleted rows, if the product can do so in place. */
     default void compact() throws Exception {
     }
 
@@ -52,6 +52,6 @@ public interface SharedStore {
     default void prepareWrites() throws Exception {
     }
 
-    /** Closes it, after all clients; does nothing if it is not open. */
+    /** Closes the store, or does nothing if it is not open. All clients must be closed first. */
     void close();
 }

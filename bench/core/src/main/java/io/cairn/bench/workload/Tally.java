@@ -3,15 +3,18 @@ package io.cairn.bench.workload;
 import io.cairn.bench.load.LatencyRecorder;
 import org.HdrHistogram.Histogram;
 
-/** The latencies and counts of one series. One thread. */
+/** The latencies and call counts of one series. Not thread-safe. */
 final class Tally {
     final Histogram latencies = LatencyRecorder.newHistogram();
-    /** Calls that ended within the duration. */
+    /** Number of calls that completed within the measured duration. */
     long completed;
-    /** Calls that were due but never made, because the store could not keep up. */
+    /** Number of calls that were due but never made, because the store could not keep up. */
     long unsent;
 
-    /** A call that ends after the duration counts for the latencies, so that starvation shows, but not for the rate. */
+    /**
+     * Records one call. A call that completes after the measured duration counts towards latency, so that starvation is visible, but not towards the
+     * rate.
+     */
     void record(final long latencyNs, final boolean isInTime) {
         latencies.recordValue(Math.min(latencyNs, LatencyRecorder.HIGHEST_NS));
         completed += isInTime ? 1 : 0;

@@ -6,18 +6,18 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The lengths of values: ranges with shares, and a uniform distribution within each range. Immutable. */
+/** A distribution of value lengths: weighted ranges, with lengths uniform within each range. Immutable. */
 public final class ValueSizes {
-    /** Those of the service workload. */
+    /** The value sizes of the service workload. */
     public static final ValueSizes SERVICE = new ValueSizes(new Range(20, 199, 7_000), new Range(200, 799, 2_200), new Range(1_000, 2_499, 800));
 
-    /** A random value holds its key's number and its own length. */
+    /** Minimum length, because a random value must hold its key number and its own length. */
     private static final int BYTES_MIN = 2 * Integer.BYTES;
     private static final int BYTES_MAX = 1 << 20;
 
     private final Range[] ranges;
 
-    /** Both ends are included. */
+    /** An inclusive range of lengths, with its share in hundredths of a percent. */
     private record Range(int minBytes, int maxBytes, int parts) {
     }
 
@@ -32,7 +32,7 @@ public final class ValueSizes {
             final int minBytes = Notation.sizeBytes(ends[0], BYTES_MIN, BYTES_MAX);
             final int maxBytes = Notation.sizeBytes(ends[ends.length - 1], BYTES_MIN, BYTES_MAX);
             Notation.require(minBytes <= maxBytes, "write the smaller size of a range first");
-            // In "16-64k" the unit may or may not apply to both ends.
+            // Reject "16-64k" as ambiguous, because the unit might or might not apply to both ends.
             Notation.require(!ends[0].matches("\\d+") || !ends[ends.length - 1].matches(".*[km]i?b?"),
                 "give both ends of the range a unit, such as 16b-64k or 16k-64k");
             if (share.parts() > 0) {
@@ -50,12 +50,11 @@ public final class ValueSizes {
         return random.nextInt(ranges[index].minBytes, ranges[index].maxBytes + 1);
     }
 
-    /** The mean length. */
     public int meanBytes() {
         return (int) (Stream.of(ranges).mapToLong(range -> (long) range.parts * (range.minBytes + range.maxBytes)).sum() / (2 * Notation.WHOLE));
     }
 
-    /** An upper bound for values of either kind. */
+    /** Returns an upper bound on the length of any value, random or JSON. */
     public int boundBytes() {
         int maxBytes = 0;
         for (final Range range : ranges) {

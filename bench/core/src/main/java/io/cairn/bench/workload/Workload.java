@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The settings of a workload file. Immutable: {@link #with} changes a copy. */
+/** The settings of a workload file. Immutable: {@link #with} returns a modified copy. */
 public final class Workload {
-    /** The most threads of one kind. */
+    /** Upper limit for each of the settings {@code threads} and {@code writers}. */
     public static final int THREADS_MAX = 1_024;
 
     static final List<String> KEYS = List.of(
@@ -44,7 +44,7 @@ public final class Workload {
     private Long warmUpNs;
     private Durability durability;
 
-    /** A workload with the default of every setting. */
+    /** Creates a workload with default settings. */
     Workload(final String name) {
         this.name = name;
     }
@@ -66,10 +66,10 @@ public final class Workload {
     }
 
     /**
-     * A copy with one setting changed.
+     * Returns a copy with one setting changed.
      *
-     * @param value whose text is read as in a file; null changes nothing.
-     * @throws IllegalArgumentException if the value is invalid. The message names neither key nor value.
+     * @param value the new value, whose string form is parsed as in a workload file, or null to change nothing.
+     * @throws IllegalArgumentException if the value is invalid. The message omits the key and value, so that the caller can add them.
      */
     public Workload with(final String key, final Object value) {
         if (value == null) {
@@ -80,7 +80,7 @@ public final class Workload {
         return copy;
     }
 
-    /** A copy with other times, which may be shorter than a file allows. */
+    /** Returns a copy with a different warm-up and duration. The minimum duration of a workload file is not enforced. */
     public Workload lasting(final long newWarmUpNs, final long newDurationNs) {
         final Workload copy = new Workload(this);
         copy.warmUpNs = newWarmUpNs;
@@ -122,7 +122,7 @@ public final class Workload {
         }
     }
 
-    /** Every setting that has a value, as a file would give it. */
+    /** Returns all applicable settings, formatted as in a workload file. */
     public Map<String, String> settings() {
         final Map<String, String> settings = new LinkedHashMap<>();
         settings.put("keys", String.valueOf(keys));
@@ -146,7 +146,7 @@ public final class Workload {
         return settings;
     }
 
-    /** The name of a built-in workload, or of the file. */
+    /** Returns the name of the built-in workload or of the workload file. */
     public String name() {
         return name;
     }
@@ -159,12 +159,12 @@ public final class Workload {
         return valueSizes;
     }
 
-    /** About how long all keys and values are. */
+    /** Returns the approximate total size of all keys and values. */
     public long stateBytes() {
         return (long) keys * (ServiceData.KEY_BYTES_MAX + valueSizes.meanBytes());
     }
 
-    /** Keys and values for one thread. */
+    /** Creates a key and value generator for one thread. */
     public ServiceData newData(final long seed) {
         return new ServiceData(seed, valueSizes, valueKind == ValueKind.JSON);
     }
@@ -181,12 +181,12 @@ public final class Workload {
         return scanRows;
     }
 
-    /** Numbers of threads that run the mix; each number is measured separately. */
+    /** Returns the thread counts with which the mix is run. Each count is measured separately. */
     public List<Integer> threads() {
         return threads;
     }
 
-    /** Additional threads that put as fast as they can. */
+    /** Returns the number of additional threads that put as fast as possible. */
     public int writers() {
         return writers;
     }
@@ -195,7 +195,7 @@ public final class Workload {
         return writers > 0 || mix.share(Mix.Operation.PUT) > 0;
     }
 
-    /** Calls per second of all threads of the mix together; 0 for a closed loop. */
+    /** Returns the total calls per second of the threads that run the mix, or 0 for a closed loop. */
     public long rate() {
         return rate;
     }
@@ -204,17 +204,17 @@ public final class Workload {
         return durationNs;
     }
 
-    /** The unrecorded time before the duration. */
+    /** Returns the length of the unrecorded warm-up, by default half the duration and at most 10 s. */
     public long warmUpNs() {
         return warmUpNs != null ? warmUpNs : Math.min(durationNs / 2, DEFAULT_WARM_UP_NS_MAX);
     }
 
-    /** Null if it is left to Cairn's configuration. */
+    /** Returns the durability, or null if Cairn's configuration decides. */
     public Durability durability() {
         return durability;
     }
 
-    /** Whether a put waits for an fsync, as it does by default. */
+    /** Returns true if a put waits for an fsync, which is the default. */
     public boolean isSynced() {
         return durability == null || durability == Durability.GROUP;
     }

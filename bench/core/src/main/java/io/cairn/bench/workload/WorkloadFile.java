@@ -16,13 +16,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Reads workload files: lines of {@code key = value}, with comments. Unknown and repeated keys are errors, so that a mistake never measures another
- * workload than the intended one.
+ * Parses workload files, which consist of {@code key = value} lines and comments. Unknown and repeated keys are errors, so that a typo cannot
+ * silently change the workload.
  */
 public final class WorkloadFile {
-    /** The rows of the service suite, in the order in which they run. */
+    /** The workloads of the service suite, in execution order. */
     public static final List<String> SERVICE = List.of("get", "scan", "beside-writer", "put-fsync", "mix-fsync", "mix", "put");
-    /** All built-in workloads. */
+    /** The names of all built-in workloads. */
     public static final List<String> BUILT_IN = Stream.concat(Stream.of("tail-fsync", "tail"), SERVICE.stream()).toList();
 
     private static final Pattern COMMENT = Pattern.compile("^ ?[!;].*|(#|//).*");
@@ -34,9 +34,9 @@ public final class WorkloadFile {
     }
 
     /**
-     * Reads a file or, if there is none of that name, a built-in workload.
+     * Reads the named file or, if no such file exists, the built-in workload of that name.
      *
-     * @throws IllegalArgumentException with one line that names the file, the line and the cause.
+     * @throws IllegalArgumentException if the workload cannot be read or parsed. The one-line message gives the file, line and cause.
      */
     public static Workload read(final String name) {
         final Path file = Path.of(name);
@@ -53,12 +53,12 @@ public final class WorkloadFile {
         }
     }
 
-    /** One of {@link #BUILT_IN}. */
+    /** Returns the built-in workload with the given name from {@link #BUILT_IN}. */
     public static Workload builtIn(final String name) {
         return parse(name, builtInText(name));
     }
 
-    /** The comment in the first line of a built-in workload. */
+    /** Returns the description of a built-in workload, which is the comment on its first line. */
     public static String summary(final String name) {
         return builtInText(name).lines().findFirst().orElseThrow().substring(1).strip();
     }
@@ -77,7 +77,7 @@ public final class WorkloadFile {
         int number = 0;
         for (final String raw : text.lines().toList()) {
             number++;
-            // Editors and web pages leave byte-order marks, zero-width and no-break spaces, and DOS an end-of-file mark.
+            // Tolerate text pasted from editors and web pages: byte-order marks, zero-width and no-break spaces, and the DOS end-of-file mark.
             final String line = COMMENT.matcher(raw.replaceAll("[\\p{Cf}\\x1A]", "").replaceAll("[\\s\\p{Z}\\x85]+", " ")).replaceFirst("").strip();
             try {
                 workload = line.isEmpty() ? workload : apply(workload, line, number, lineOfKey);
@@ -100,7 +100,7 @@ public final class WorkloadFile {
         return workload.with(key, quoted.matches() ? quoted.group(1).strip() : sides[1]);
     }
 
-    /** Case and word separators do not matter: {@code value.size}, {@code VALUE_SIZE} and {@code valueSize} are one key. */
+    /** Returns the canonical key, ignoring case and separators: {@code value.size}, {@code VALUE_SIZE} and {@code valueSize} are the same key. */
     private static String key(final String written) {
         final String letters = written.replaceAll("[-._ ]", "");
         return Workload.KEYS.stream().filter(key -> key.replace(".", "").equalsIgnoreCase(letters)).findFirst()

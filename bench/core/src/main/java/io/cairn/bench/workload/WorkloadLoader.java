@@ -5,10 +5,10 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Fills an open store with the keys of a workload, and reads them back. */
+/** Loads a workload's keys into an open store, and reads them back. */
 public final class WorkloadLoader {
     private static final int BATCH_ROWS_MAX = 500;
-    /** Well below the longest command that Cairn takes by default. */
+    /** Size limit of a batch, well below Cairn's default limit for a command. */
     private static final int BATCH_BYTES_MAX = 512 << 10;
     private static final int PAGE_BYTES_MAX = 16 << 20;
 
@@ -36,7 +36,7 @@ public final class WorkloadLoader {
         store.finishLoad();
     }
 
-    /** Fills the caches, and checks that scans return full pages and every key. */
+    /** Scans the entire store to warm its caches, and throws unless the scan finds the expected number of keys. */
     public static void readAll(final SharedStore store, final Workload workload) throws Exception {
         final int pageRows = Math.min(BATCH_ROWS_MAX, PAGE_BYTES_MAX / workload.valueSizes().boundBytes());
         try (SharedStore.Client client = store.newClient()) {

@@ -12,11 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What {@link WorkloadRunner} measured with one number of threads. One thread. */
+/** The measurements of {@link WorkloadRunner} for one thread count. Not thread-safe. */
 public final class WorkloadOutcome {
-    /** Field of a result at a fixed rate: the median lateness of a thread that slept until its call was due. It is part of the latency. */
+    /** Result field at a fixed rate: the median time by which a sleeping thread woke late for its call. It is included in the latency. */
     public static final String TIMER_DELAY = "timerDelayNs";
-    /** Field of a result at a fixed rate: calls that were due but never made. */
+    /** Result field at a fixed rate: the number of calls that were due but never made. */
     public static final String UNSENT = "unsent";
 
     final Map<Mix.Operation, Tally> tallies = new EnumMap<>(Mix.Operation.class);
@@ -38,7 +38,7 @@ public final class WorkloadOutcome {
         workload.mix().operations().forEach(operation -> tallies.put(operation, new Tally()));
     }
 
-    /** Adds the figures of another run of the same workload, and returns this. */
+    /** Adds the measurements of another run of the same workload, and returns this outcome. */
     public WorkloadOutcome add(final WorkloadOutcome other) {
         tallies.forEach((operation, tally) -> tally.add(other.tallies.get(operation)));
         writerPuts.add(other.writerPuts);
@@ -50,21 +50,21 @@ public final class WorkloadOutcome {
         return this;
     }
 
-    /** Latency over time, one trace for each thread of the mix. */
+    /** Returns the latency over time, with one trace per thread that ran the mix. */
     public List<LatencyTrace> traces() {
         return traces;
     }
 
-    /** The processor time of the whole process, divided by the elapsed time. */
+    /** Returns the CPU time of the entire process divided by the elapsed time. */
     public double cores() {
         return (double) processorNs / Math.max(1, elapsedNs);
     }
 
     /**
-     * All calls of the mix together, without those of the writers.
+     * Returns one result for all operations of the mix combined, excluding the extra writer threads.
      *
-     * @param mode   of the result.
-     * @param fields to add to the result.
+     * @param mode the label for {@link Result#mode}.
+     * @param fields additional JSON fields for the result.
      */
     public Result total(final String mode, final Map<String, Object> fields) {
         final Tally total = new Tally();
@@ -72,7 +72,9 @@ public final class WorkloadOutcome {
         return result(tallies.size() == 1 ? name(workload.mix().operations().get(0)) : "all", mode, 1, total, fields);
     }
 
-    /** One result for each operation of the mix, then one for the writers, if there are any. The parameters are those of {@link #total}. */
+    /**
+     * Returns one result per operation of the mix, followed by one for the extra writer threads, if any. The parameters are those of {@link #total}.
+     */
     public List<Result> byOperation(final String mode, final Map<String, Object> fields) {
         final List<Result> results = new ArrayList<>();
         tallies.forEach((operation, tally) -> results.add(result(name(operation), mode, workload.mix().share(operation), tally, fields)));
@@ -95,7 +97,7 @@ public final class WorkloadOutcome {
             more.put(TIMER_DELAY, timerDelays.getValueAtPercentile(50));
             more.put(UNSENT, tally.unsent);
         }
-        // The runner allocates the values of puts, so only a workload without them tells what the store allocates.
+        // Report allocation only for read-only workloads. With puts, the runner's own value arrays would be counted against the store.
         final Double allocated = workload.hasWrites() ? null : Double.valueOf((double) allocatedBytes / Math.max(1, calls()));
         final Long rate = isPaced ? Long.valueOf(Math.round(workload.rate() * shareOfRate)) : null;
         return new Result(operation, mode, rate, tally.completed * 1e9 / durationNs, tally.completed, Latency.of(tally.latencies), allocated, more);

@@ -25,19 +25,19 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Runs a workload once: threads that call a loaded store, and time and check every call. They go from the warm-up into the measurement without a
- * pause.
+ * Runs a workload once against a loaded store, with threads that time every call and validate every read. The measurement follows the warm-up without
+ * a pause.
  *
- * <p>Without a rate, each thread calls in a closed loop. With one, call {@code i} is due at {@code start + i / rate} on thread {@code i % threads},
- * and its latency counts from then, so a stall is charged to every call that was due during it. Threads sleep until a call is due: spinning would
- * take cores from the store and hide its processor time.
+ * <p>Without a rate, each thread runs a closed loop. With a rate, call {@code i} is due at {@code start + i / rate} on thread {@code i % threads}.
+ * Its latency counts from that time, so a stall counts against every call that was due during it. Threads sleep until a call is due, because spinning
+ * would take cores from the store and distort its measured CPU time.
  */
 public final class WorkloadRunner {
-    /** How long after the end a thread still makes overdue calls. */
+    /** How long after the end of the measurement a thread continues to make overdue calls. */
     static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long TIMEOUT_SECONDS = 120;
-    /** A sleeping thread notices the failure of another within this time. */
+    /** Longest single sleep, so that a thread notices another thread's failure within this time. */
     private static final long SLEEP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int UNSENT_STEPS_MAX = 10_000;
     private static final Mix PUTS = Mix.parse("put");
@@ -53,10 +53,10 @@ public final class WorkloadRunner {
     private final CountDownLatch ready;
     private final CountDownLatch started = new CountDownLatch(1);
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
-    /** Written before {@link #started} opens. */
+    /** Written before the {@link #started} latch is released, which publishes it to the caller threads. */
     private long startNs;
     private long endNs;
-    /** Written by the first caller after its warm-up, and read after it has ended. */
+    /** Written by caller thread 0 after its warm-up, and read after that thread has been joined. */
     private long sampledNs;
     private long processorBeforeNs;
 
@@ -73,9 +73,9 @@ public final class WorkloadRunner {
     /**
      * Runs the warm-up and the measurement.
      *
-     * @param threads that run the mix.
-     * @param seeds   gives each thread its random numbers.
-     * @throws IllegalStateException if a call fails, gives a wrong answer or does not return.
+     * @param threads the number of threads that run the mix.
+     * @param seeds the source of each thread's random seed.
+     * @throws IllegalStateException if a call fails, returns a wrong result or hangs.
      */
     public static WorkloadOutcome run(final SharedStore store, final Workload workload, final int threads, final SplittableRandom seeds)
         throws InterruptedException {
@@ -103,7 +103,7 @@ public final class WorkloadRunner {
             started.countDown();
             join(running, workload.warmUpNs() + workload.durationNs());
         } catch (final InterruptedException | OutOfMemoryError ex) {
-            // The store is closed next, so the callers must have left it.
+            // Stop the caller threads before rethrowing, because the store is about to be closed.
             failure.compareAndSet(null, ex);
             started.countDown();
             join(running, 0);
@@ -133,12 +133,12 @@ public final class WorkloadRunner {
         }
     }
 
-    /** The body of a thread. Returns null after a failure. */
+    /** The body of a caller thread. Returns its measurements, or null if it failed. */
     private Caller call(final int index, final long seed) {
         try (SharedStore.Client client = store.newClient()) {
             final Caller caller = new Caller(index, seed, client);
             ready.countDown();
-            // The starting thread's own wait is bounded, and it opens the latch in any case.
+            // No timeout is needed, because the controlling thread always releases the latch after its own bounded wait.
             started.await();
             if (failure.get() == null) {
                 caller.run();
@@ -156,7 +156,7 @@ public final class WorkloadRunner {
         sampledNs = clock.nanoTime();
     }
 
-    /** Created and owned by its thread. */
+    /** The state of one caller thread, created and used only by that thread. */
     private final class Caller {
         private final int index;
         private final boolean isWriter;
@@ -169,7 +169,7 @@ public final class WorkloadRunner {
         private final Histogram timerDelays = new Histogram(LatencyRecorder.HIGHEST_NS, 2);
         private final LatencyTrace trace = new LatencyTrace();
         private long allocatedBytes;
-        // The next call.
+        // The operation of the next call. The following fields hold its arguments.
         private Mix.Operation operation;
         private int number;
         private byte[] key;
@@ -189,7 +189,7 @@ public final class WorkloadRunner {
         void run() throws Exception {
             final boolean isPaced = workload.rate() > 0 && !isWriter;
             if (isPaced) {
-                // The measurement has a schedule of its own, so it does not inherit the backlog of a cold JVM.
+                // The warm-up has its own schedule, so that the measurement does not inherit the backlog of a cold JVM.
                 callOnSchedule(startNs - workload.warmUpNs(), workload.warmUpNs(), startNs);
             } else if (workload.warmUpNs() > 0) {
                 callUntil(startNs);
@@ -219,7 +219,10 @@ public final class WorkloadRunner {
             } while (nowNs - deadlineNs < 0 && failure.get() == null);
         }
 
-        /** Makes this thread's calls of a phase, but begins none after the deadline. Returns the number of its first call that was not made. */
+        /**
+         * Makes this thread's scheduled calls for one phase, starting none after the deadline. Returns the number of the first call that it did not
+         * make.
+         */
         private long callOnSchedule(final long originNs, final long lengthNs, final long deadlineNs) throws Exception {
             long call = index;
             for (long nowNs = originNs; offsetNs(call) < lengthNs && nowNs - deadlineNs < 0; call += threads) {
@@ -244,7 +247,9 @@ public final class WorkloadRunner {
             return (long) (call * 1e9 / workload.rate());
         }
 
-        /** Returns by how much the thread overslept, or a negative number if it did not sleep until then. */
+        /**
+         * Sleeps until the given time and returns how late the thread woke. The result is negative if the time had already passed or the run failed.
+         */
         private long sleepUntil(final long timeNs) {
             long earlyNs = timeNs - clock.nanoTime();
             if (earlyNs <= 0) {
@@ -257,7 +262,7 @@ public final class WorkloadRunner {
             return -earlyNs;
         }
 
-        /** Calls that were never made count with the time they have waited. Leaving them out would flatter an overloaded store. */
+        /** Records each call that was never made with the time that it has waited so far. Omitting these calls would flatter an overloaded store. */
         private void recordUnsent(final long firstCall) {
             final long nowNs = clock.nanoTime();
             final long calls = (long) Math.ceil((double) workload.durationNs() * workload.rate() / 1e9);
@@ -276,7 +281,7 @@ public final class WorkloadRunner {
             value = operation == Mix.Operation.PUT ? data.value(number) : null;
         }
 
-        /** Returns the time of the answer. */
+        /** Makes the prepared call, validates its result, and returns the completion time. */
         private long execute() throws Exception {
             if (operation == Mix.Operation.PUT) {
                 client.put(key, value);
