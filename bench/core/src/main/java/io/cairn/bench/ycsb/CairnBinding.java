@@ -28,9 +28,9 @@ import java.util.Vector;
 import java.util.function.Function;
 
 /**
- * The YCSB binding: {@code site.ycsb.Client -db io.cairn.bench.ycsb.CairnBinding -p cairn.dir=DIR}. YCSB makes one instance per thread; all share
- * one embedded engine and one {@link KeyValueStore}. A YCSB table is a Cairn table, and a record is one value. The properties {@code cairn.profile},
- * {@code cairn.config} (a file) and {@code cairn.set.KEY} configure the engine.
+ * The YCSB binding for Cairn: {@code site.ycsb.Client -db io.cairn.bench.ycsb.CairnBinding -p cairn.dir=DIR}. YCSB creates one instance per thread,
+ * and all instances share one embedded engine and one {@link KeyValueStore}. A YCSB table maps to a Cairn table, and a record to one value. The
+ * properties {@code cairn.profile}, {@code cairn.config} (a file) and {@code cairn.set.KEY} configure the engine.
  */
 public final class CairnBinding extends DB {
     static final String DIRECTORY = "cairn.dir";
@@ -40,14 +40,14 @@ public final class CairnBinding extends DB {
 
     private static final int UPDATE_ATTEMPTS_MAX = 10_000;
 
-    // Guarded by the class's lock.
+    // The engine shared by all instances. Guarded by the class's monitor.
     private static StorageEngine engine;
     private static KeyValueStore store;
     private static int users;
 
     private final Map<String, KeyValueTable> tables = new HashMap<>();
 
-    /** Called by YCSB. */
+    /** Called by YCSB through reflection. */
     public CairnBinding() {
     }
 
@@ -103,7 +103,7 @@ public final class CairnBinding extends DB {
     public Status scan(
         final String table, final String from, final int count, final Set<String> fields, final Vector<HashMap<String, ByteIterator>> result) {
         return call(table, rows -> {
-            // To Cairn a limit of 0 means no limit.
+            // Skip the scan for a count of 0, because Cairn treats a limit of 0 as unlimited.
             if (count > 0) {
                 rows.scan(KeyRange.all().from(bytes(from)).limit(count)).forEach(row -> result.add(select(row.value(), fields)));
             }
@@ -111,7 +111,7 @@ public final class CairnBinding extends DB {
         });
     }
 
-    /** Uses compare-and-set, so that concurrent updates of different fields both survive. */
+    /** Updates a record with compare-and-set, so that concurrent updates of different fields are not lost. */
     @Override
     public Status update(final String table, final String key, final Map<String, ByteIterator> values) {
         final Map<String, byte[]> changes = drain(values);
@@ -144,7 +144,7 @@ public final class CairnBinding extends DB {
         return call(table, rows -> rows.delete(bytes(key)) ? Status.OK : Status.NOT_FOUND);
     }
 
-    /** YCSB counts a status, but exits with code 0 on an exception. */
+    /** Converts exceptions to an error status. YCSB counts error statuses, whereas an exception would make it exit with code 0. */
     private Status call(final String table, final Function<KeyValueTable, Status> operation) {
         try {
             return operation.apply(tables.computeIfAbsent(table, CairnBinding::openTable));
@@ -178,7 +178,7 @@ public final class CairnBinding extends DB {
         return selected;
     }
 
-    /** Names and contents alternate, each preceded by its length. */
+    /** Encodes a record as alternating field names and contents, each prefixed with its four-byte length. */
     private static byte[] encode(final Map<String, byte[]> fields) {
         final List<byte[]> parts = new ArrayList<>();
         fields.forEach((name, content) -> Collections.addAll(parts, bytes(name), content));

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What YCSB's client printed: lines such as {@code [READ], Return=OK, 500}. Its exit code is 0 after most failures, so the counts decide.
+ * Parses the output of YCSB's client, with lines such as {@code [READ], Return=OK, 500}. Success is judged from these counts, because the client
+ * exits with code 0 after most failures.
  */
 final class YcsbOutput {
     private static final Pattern LINE = Pattern.compile("^\\[([A-Z-]+)], ([^,]+), ([0-9.E]+)$", Pattern.MULTILINE);
@@ -32,14 +33,14 @@ final class YcsbOutput {
         return figures.getOrDefault(operation + " Operations", 0.0).longValue();
     }
 
-    /** One result for each kind of operation; throws unless all expected operations returned OK. */
+    /** Returns one result per operation type. Throws unless all expected operations returned OK. */
     List<Result> results(final String phase, final long expected) {
         figures.forEach((name, count) -> {
             if (name.contains(" Return=") && !name.endsWith("=OK")) {
                 throw new IllegalStateException(phase + ": " + count.longValue() + " times " + name + cause);
             }
         });
-        // A read-modify-write is also counted as a read and as an update.
+        // YCSB also counts a read-modify-write as both a read and an update, so subtract one of the two.
         final long completed = OPERATIONS.stream().mapToLong(this::count).sum() - count(READ_MODIFY_WRITE);
         if (completed != expected) {
             throw new IllegalStateException(phase + ": YCSB completed " + completed + " of " + expected + " operations" + cause);

@@ -16,11 +16,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/**
- * Runs YCSB's client, in a new JVM each time because it ends with {@code System.exit}. YCSB verifies the fields that it reads. One thread.
- */
+/** Runs YCSB's client with data verification enabled. Each run uses a new JVM, because the client ends with {@code System.exit}. Not thread-safe. */
 public final class YcsbRunner {
-    /** The core workloads; those that insert come last, so that the others see the same records. */
+    /** The core workloads in execution order. Those that insert come last, so that the others all see the same records. */
     public static final String WORKLOADS = "ABCFDE";
 
     private static final Map<Character, List<String>> MIXES = Map.of(
@@ -38,7 +36,6 @@ public final class YcsbRunner {
         "updateproportion=0", "requestdistribution=zipfian", "hdrhistogram.percentiles=50,90,99,99.9,99.99"));
     private long records;
 
-    /** Prepares the runs. */
     public YcsbRunner(final Path directory, final EngineSettings settings, final long threads) {
         this.directory = directory;
         set("threadcount", threads);
@@ -72,7 +69,7 @@ public final class YcsbRunner {
     private YcsbOutput execute(final String phase, final List<String> mix, final long operations) throws IOException, InterruptedException {
         final List<String> command = MemberProcess.javaCommand(List.of("-XX:+UseParallelGC"), "site.ycsb.Client");
         command.add(phase);
-        // A later property replaces an earlier one.
+        // Order matters: a later property overrides an earlier one.
         Stream.of(common, mix, List.of("recordcount=" + records, "operationcount=" + operations)).flatMap(List::stream)
             .forEach(property -> Collections.addAll(command, "-p", property));
         final Path file = directory.resolve("ycsb-output.txt");

@@ -1,2 +1,2 @@
-/** Cairn under YCSB's own client. */
+/** The YCSB binding for Cairn, and a runner for YCSB's own client. */
 package io.cairn.bench.ycsb;
