@@ -3,8 +3,8 @@ package io.cairn.bench.peers;
 import io.cairn.bench.load.Target;
 
 /**
- * A product whose calls return when the operation is done, as a target of load: each operation runs on the generator's thread when it is submitted,
- * and is answered in the same duty cycle.
+ * Adapts a product with a blocking API to a load {@link Target}. Each operation runs on the generator thread when it is submitted, and its reply is
+ * delivered in the same duty cycle.
  */
 public final class CallTarget implements Target {
     private static final int NONE = -1;
@@ -13,20 +13,19 @@ public final class CallTarget implements Target {
     private int slot = NONE;
     private int status;
 
-    /** Wraps a product. */
     public CallTarget(final Call call) {
         this.call = call;
     }
 
-    /** One operation from beginning to end. */
+    /** One blocking operation on the product. */
     @FunctionalInterface
     public interface Call {
         /**
-         * Does it.
+         * Runs the operation and returns true if it succeeded.
          *
-         * @param operation one of {@link io.cairn.bench.load.LoadOperation}.
-         * @param key       number of the key, from 0.
-         * @throws Exception if there was none.
+         * @param operation a {@link io.cairn.bench.load.LoadOperation} constant.
+         * @param key the zero-based key number.
+         * @throws Exception if the product fails, which aborts the phase.
          */
         boolean run(int operation, int key) throws Exception;
     }

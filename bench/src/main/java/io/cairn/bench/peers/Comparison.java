@@ -14,15 +14,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/**
- * Every series of Cairn against the same series of each peer of the same shape and durability, losses first.
- */
+/** Compares each of Cairn's series with the same series of every peer that has the same deployment shape and durability. Losses are listed first. */
 public final class Comparison {
-    /** Field of a result: the number of calling threads. */
+    /** Result field that holds the number of calling threads. */
     public static final String THREADS = "threads";
-    /** Field of a result: see {@link Turn#durability}. */
+    /** Result field that holds the durability; see {@link Turn#durability}. */
     public static final String DURABILITY = "durability";
-    /** Field of a result: see {@link Peer#shape}. */
+    /** Result field that holds the deployment shape; see {@link Peer#shape}. */
     static final String SHAPE = "shape";
 
     private static final int RUNS_MIN = 3;
@@ -32,10 +30,10 @@ public final class Comparison {
     private final List<Line> lines = new ArrayList<>();
 
     /**
-     * Compares.
+     * Builds the comparison.
      *
-     * @param runs   results of each run; the name of the peer is the variant of each.
-     * @param cairns names of the peers that are Cairn.
+     * @param runs the results of each run. The variant of each result is the name of its product.
+     * @param cairns the names of the products that are configurations of Cairn.
      */
     public Comparison(final List<List<Result>> runs, final List<String> cairns) {
         this.runs = runs;
@@ -51,7 +49,7 @@ public final class Comparison {
         }
     }
 
-    /** One series of Cairn against that of a peer; {@code tail} is null if there is no second figure. */
+    /** Compares one of Cairn's series with a peer's. {@code tail} is null if the series has no tail latency metric. */
     private record Line(String series, Result cairn, Result peer, int runs, Verdict main, Verdict tail) {
         boolean isSlowerInTail() {
             return tail != null && tail.isLoss();
@@ -98,7 +96,7 @@ public final class Comparison {
         }
     }
 
-    /** The figure by which a series is judged, then its tail if it has one. */
+    /** Returns the main metric by which a series is judged, followed by its tail latency metric, if any. */
     private static List<String> figures(final Result cairn, final Result peer) {
         if (cairn.latency() == null || peer.latency() == null) {
             return List.of(Summary.RATE);
@@ -116,7 +114,7 @@ public final class Comparison {
         return cairn.count() == 1 ? List.of("p50") : List.of("p50", "p99");
     }
 
-    /** The runs by series and product. */
+    /** Groups the results of all runs by series and then by product. */
     private Map<String, Map<String, List<Result>>> bySeries() {
         final Map<String, Map<String, List<Result>>> bySeries = new LinkedHashMap<>();
         for (final List<Result> run : runs) {
@@ -132,7 +130,7 @@ public final class Comparison {
         return String.valueOf(result.more().get(Result.VARIANT));
     }
 
-    /** The label without the name of the peer. */
+    /** Returns the result's label without the product name. */
     private static String series(final Result result) {
         final String label = result.label();
         final String variant = ", " + result.more().get(Result.VARIANT);
@@ -140,9 +138,7 @@ public final class Comparison {
     }
 
     /**
-     * One series for each peer, with the median of every figure over the runs, the same series of all peers together.
-     *
-     * @return in the order in which they were measured.
+     * Returns one result per series and product, with the median of each metric over the runs. Results are grouped by series, in measurement order.
      */
     public List<Result> medians() {
         final List<Result> medians = new ArrayList<>();
@@ -159,7 +155,7 @@ public final class Comparison {
         return new Result(sample.operation(), sample.mode(), sample.rate(), rate, count, latency(results), allocated, more(results));
     }
 
-    /** Fields that count something are figures as well. */
+    /** Returns the additional fields, with each numeric one replaced by its median over the runs. */
     private static Map<String, Object> more(final List<Result> results) {
         final Map<String, Object> more = new LinkedHashMap<>(results.get(0).more());
         more.replaceAll((name, value) -> {
@@ -183,9 +179,8 @@ public final class Comparison {
     }
 
     /**
-     * The table, one line for each series and peer: first everything in which Cairn is slower, then where only its tail is, then the rest.
-     *
-     * @return lines; empty where there is nothing to compare.
+     * Returns the comparison as text, with one line per series and peer: first Cairn's losses, then losses in tail latency only, then the rest. The
+     * list is empty if there is nothing to compare.
      */
     public List<String> table() {
         if (lines.isEmpty()) {
@@ -220,11 +215,7 @@ public final class Comparison {
         return cairns.size() > 1 ? product(line.cairn) + " / " + product(line.peer) : product(line.peer);
     }
 
-    /**
-     * The table for programs.
-     *
-     * @return one object for each series and peer.
-     */
+    /** Returns the comparison as JSON, with one object per series and peer. */
     public List<Map<String, Object>> toJson() {
         return lines.stream().map(Line::toJson).toList();
     }

@@ -19,8 +19,8 @@ import javax.management.JMException;
 import javax.management.ObjectName;
 
 /**
- * What a store takes in this process and on the disk. Memory is what lives on the Java heap, and everything resident outside of it: buffers of native
- * libraries and mapped files alike. Pages of the heap that were touched once and are free now are nobody's.
+ * Measures a store's memory and disk footprint. Memory is the live Java heap plus all resident memory outside the heap, including native buffers and
+ * mapped files. Heap pages that are resident but free are not counted.
  */
 public final class Footprint {
     static final String DISK = "diskBytes";
@@ -36,39 +36,34 @@ public final class Footprint {
     }
 
     /**
-     * Notes what was taken since memory was looked at before a store was opened.
+     * Records the store's disk use and memory growth after the load.
      *
-     * @param memoryBytesBefore what {@link #memoryBytes} said.
+     * @param memoryBytesBefore the value of {@link #memoryBytes} before the store was opened.
      */
     public static void note(final Turn turn, final long memoryBytesBefore) {
         sizes(turn.directory(), memoryBytesBefore).forEach(turn::note);
     }
 
     /**
-     * What a store takes now.
+     * Returns the store's current disk use and memory growth in bytes, keyed by JSON field name.
      *
-     * @param memoryBytesBefore what {@link #memoryBytes} said before it was opened.
-     * @return bytes on disk and in memory, by their names in the JSON.
+     * @param memoryBytesBefore the value of {@link #memoryBytes} before the store was opened.
      */
     public static Map<String, Long> sizes(final Path directory, final long memoryBytesBefore) {
         return new TreeMap<>(Map.of(DISK, diskBytes(directory), MEMORY, Math.max(0, memoryBytes() - memoryBytesBefore)));
     }
 
     /**
-     * The same when the store has been written for a long while.
+     * Records the store's disk use and memory growth after sustained writes.
      *
-     * @param memoryBytesBefore what {@link #memoryBytes} said.
+     * @param memoryBytesBefore the value of {@link #memoryBytes} before the store was opened.
      */
     public static void noteSustained(final Turn turn, final long memoryBytesBefore) {
         turn.note("sustainedDiskBytes", diskBytes(turn.directory()));
         turn.note("sustainedMemoryBytes", Math.max(0, memoryBytes() - memoryBytesBefore));
     }
 
-    /**
-     * What was noted, in words.
-     *
-     * @return a line for each moment.
-     */
+    /** Returns report lines for the footprints recorded after the load and after sustained writes. */
     public static List<String> findings(final String peer, final Map<String, Long> facts) {
         return Stream.concat(
             finding(peer + " after the load", facts.get(DISK), facts.get(MEMORY)),
@@ -80,11 +75,7 @@ public final class Footprint {
             Stream.of(when + ": " + Figures.bytes(disk) + " on disk, " + Figures.bytes(memory) + " in memory");
     }
 
-    /**
-     * What lives now.
-     *
-     * @return bytes of live objects of the heap and of resident pages outside of it.
-     */
+    /** Runs a GC and returns the size of the live heap plus the resident memory outside the heap. */
     public static long memoryBytes() {
         System.gc();
         final long live = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
@@ -104,17 +95,17 @@ public final class Footprint {
             }
             return live + resident;
         } catch (final IOException | JMException ex) {
-            // Not on Linux, or not this JVM: the heap alone is better than nothing, and comes out the same way for everybody.
+            // Without /proc or HotSpot's diagnostic commands, fall back to the heap alone. All products are then measured that way.
             return live;
         }
     }
 
-    /** Without this, a store that reuses what malloc kept from an earlier turn seems to need no memory. */
+    /** Returns free malloc memory to the OS. Otherwise a store that reuses memory freed in an earlier turn would appear to need none. */
     private static void trimNativeHeap() {
         try {
             diagnose("systemTrimNativeHeap");
         } catch (final JMException ex) {
-            // This JVM lacks the command; RocksDB's memory is then understated.
+            // This JVM lacks the command, so RocksDB's memory will be understated.
         }
     }
 
@@ -123,7 +114,7 @@ public final class Footprint {
             .invoke(new ObjectName("com.sun.management:type=DiagnosticCommand"), command, null, null);
     }
 
-    /** Lowest and highest address of the Java heap, as the JVM's own diagnostic command prints its spaces. */
+    /** Returns the lowest and highest address of the Java heap, parsed from the {@code GC.heap_info} diagnostic command. */
     private static long[] heapRange() throws JMException {
         final String text = diagnose("gcHeapInfo");
         long from = Long.MAX_VALUE;
@@ -136,7 +127,7 @@ public final class Footprint {
         return new long[] {from, to};
     }
 
-    /** Blocks that the files have: a sparse file's length says nothing. */
+    /** Returns the disk space allocated to the directory's files. File lengths would overstate it for sparse files. */
     public static long diskBytes(final Path directory) {
         try {
             final Process du = new ProcessBuilder("du", "-s", "-B1", directory.toString()).redirectErrorStream(true).start();
@@ -145,7 +136,7 @@ public final class Footprint {
                 return Long.parseLong(words.get(0));
             }
         } catch (final IOException | NumberFormatException ex) {
-            // No such program here: lengths below.
+            // If du is unavailable, fall back to summing file lengths.
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
         }

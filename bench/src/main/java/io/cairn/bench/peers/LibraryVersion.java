@@ -4,9 +4,7 @@ import java.security.CodeSource;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * The version of a library as the name of its jar has it: few of them carry it inside.
- */
+/** Determines a library's version from the name of its jar, because few libraries record it in their manifest. */
 public final class LibraryVersion {
     private static final Pattern VERSION = Pattern.compile("-(\\d[^/]*)\\.jar$");
 
@@ -14,10 +12,9 @@ public final class LibraryVersion {
     }
 
     /**
-     * Finds the version.
+     * Returns a version such as {@code 1.51.0}, or {@code (unknown version)}.
      *
-     * @param type any class of the library; it is not initialised.
-     * @return such as {@code 1.51.0}, or {@code (unknown version)}.
+     * @param type any class of the library. It is not initialized.
      */
     public static String of(final Class<?> type) {
         final CodeSource source = type.getProtectionDomain().getCodeSource();

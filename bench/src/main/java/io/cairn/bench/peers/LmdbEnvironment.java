@@ -16,24 +16,26 @@ import java.util.List;
  */
 public final class LmdbEnvironment {
     private static final long MAP_BYTES_MIN = 16L << 30;
-    /** Pages are half full after random inserts, and old versions stay while a descheduled reader holds them. The file is sparse. */
+    /**
+     * Ratio of map size to data size. Pages are half full after random inserts, and a descheduled reader pins old versions. The file is sparse, so
+     * the surplus uses no disk.
+     */
     private static final int MAP_PER_STATE = 16;
 
     private LmdbEnvironment() {
     }
 
-    /** Version and settings, on one line. */
+    /** Returns LMDB's version and settings on one line. */
     public static String configuration() {
         return "LMDB with lmdbjava " + LibraryVersion.of(Env.class) + " (argument checks off, Agrona buffers), MDB_NOTLS, MDB_NORDAHEAD; without "
             + "fsync: MDB_WRITEMAP, MDB_NOSYNC; one transaction for each put or batch, one renewed read transaction per thread";
     }
 
     /**
-     * Opens or creates an environment.
+     * Opens or creates an environment. Close it only after all of its transactions.
      *
-     * @param isSynced   whether a commit returns only after an fsync.
-     * @param readersMax read transactions that are open at once.
-     * @return to be closed after all transactions.
+     * @param isSynced true if a commit returns only after an fsync.
+     * @param readersMax the maximum number of concurrent read transactions.
      */
     public static Env<DirectBuffer> open(final Path directory, final boolean isSynced, final long stateBytes, final int readersMax) {
         System.setProperty(Env.DISABLE_CHECKS_PROP, "true");
@@ -45,7 +47,7 @@ public final class LmdbEnvironment {
             .open(directory.toFile(), flags.toArray(new EnvFlags[0]));
     }
 
-    /** The unnamed database: a named one is looked up again in every transaction and costs each commit another page. */
+    /** Opens the unnamed database. A named one would be looked up again in every transaction and add a page write to each commit. */
     public static Dbi<DirectBuffer> database(final Env<DirectBuffer> environment) {
         return environment.openDbi((byte[]) null, DbiFlags.MDB_CREATE);
     }

@@ -5,92 +5,63 @@ import io.cairn.bench.report.Result;
 import java.util.List;
 
 /**
- * One product in its best documented setting. In each of its turns it is opened, measured and closed, so that no thread of it runs while another
- * one is measured; then the next peer has its turn. A peer whose start and warm-up take long may {@link #rest} between its turns instead.
+ * One product in a comparison, configured as its documentation recommends. In each of its turns it is opened, measured and closed, so that none of
+ * its threads run while another product is measured. A peer that is slow to start and warm up may instead stay idle between turns; see {@link #rest}.
  *
- * <p>All methods are called by the thread that makes the load. Whatever one of them throws, a library that does not load included, makes the peer
- * named and passed over; {@link #close} is called after every {@link #open}, a failed one too.
+ * <p>All methods are called by the generator thread. If one throws, or a library fails to load, the peer is reported as failed and skipped from then
+ * on. {@link #close} is called after every {@link #open}, even a failed one.
  */
 public interface Peer {
-    /**
-     * The name that a person picks it by, and that stands behind its series.
-     *
-     * @return lower case, without commas and blanks.
-     */
+    /** Returns the name used on the command line and in series labels, in lower case without commas or spaces. */
     String name();
 
-    /**
-     * Version and exact settings: what somebody needs to measure the same.
-     *
-     * @return one line without a full stop.
-     */
+    /** Returns the version and exact settings needed to reproduce the measurement, as one line without a final full stop. */
     String configuration();
 
-    /** Whether the others are compared to this one. */
+    /** Returns true if this peer is Cairn, against which the others are compared. */
     default boolean isCairn() {
         return false;
     }
 
     /**
-     * Whether the directory stays as it is from one turn of this peer to the next; otherwise each turn finds it empty.
-     *
-     * @return true where loading the state takes long.
+     * Returns true to keep the data directory between turns, for example because loading is slow. By default each turn starts with an empty
+     * directory.
      */
     default boolean isStateKept() {
         return false;
     }
 
-    /**
-     * How it is deployed. Only peers of the same shape are compared.
-     *
-     * @return such as {@code three processes}.
-     */
+    /** Returns the deployment shape, such as {@code three processes}. Only peers with the same shape are compared. */
     default String shape() {
         return "one JVM";
     }
 
-    /**
-     * Whether it has anything to do in such a turn.
-     *
-     * @param isForced as {@link Turn#isForced}.
-     * @param isWarmUp as {@link Turn#isWarmUp}.
-     * @return false to skip the turn.
-     */
+    /** Returns false to skip a turn of the given kind; see {@link Turn#isForced} and {@link Turn#isWarmUp}. */
     default boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
         return true;
     }
 
-    /**
-     * Opens it in {@link Turn#directory}, with the durability that {@link Turn#isForced} asks for.
-     *
-     * @throws Exception if it cannot be opened.
-     */
+    /** Opens the product in {@link Turn#directory}, with fsync if {@link Turn#isForced} is true. */
     void open(Turn turn) throws Exception;
 
     /**
-     * Measures it with the means that the turn offers to everybody: {@link Turn#closed}, {@link Turn#open} and {@link Turn#throughput}. Series of
-     * different peers belong together when operation, mode and window are the same.
+     * Measures the product, using the methods that all peers share: {@link Turn#closed}, {@link Turn#open} and {@link Turn#throughput}. Series of
+     * different peers are compared if their operation, mode and in-flight count match.
      *
-     * @param turn the one it was opened with.
-     * @return one result for each series; empty where it does not offer this durability.
-     * @throws Exception if something went wrong.
+     * @return one result per series, or an empty list if the product does not support this durability.
      */
     List<Result> measure(Turn turn) throws Exception;
 
     /**
-     * Called after a turn if another one with the same durability follows. A peer that stays open must be idle until {@link #measure} is called
-     * again.
+     * Called after a turn if another with the same durability follows. A peer that stays open must remain idle until the next call of
+     * {@link #measure}.
      *
-     * @return true if it stays open; false to be closed and opened again.
+     * @return true to stay open, or false to be closed and reopened.
      */
     default boolean rest() {
         return false;
     }
 
-    /**
-     * Closes whatever is open, and ends every thread of it.
-     *
-     * @throws Exception if it cannot be closed.
-     */
+    /** Closes whatever has been opened and stops all of the product's threads. */
     void close() throws Exception;
 }

@@ -1,19 +1,19 @@
 package io.cairn.bench.peers;
 
 /**
- * What is the same for every peer.
+ * The benchmark parameters, which are the same for every peer.
  *
- * @param keys          in the state of a key-value store.
- * @param recordBytes   of every record of a log, and of every command of a cluster that only echoes.
- * @param batch         puts in one atomic batch.
- * @param rate          operations per second of the open loop.
- * @param forcedRate    the same where each of them is forced, and somebody whose calls block can still keep up.
- * @param inFlight      operations in flight where throughput is measured.
- * @param runs          recorded turns of each peer for each durability.
- * @param warmUpNs      of the phase before it, which is not recorded.
- * @param compileNs     of load on a JVM that has just been started, before anything else: until then its compiler is what is measured.
- * @param operationsMax of each phase that is not at a fixed rate, which bounds the disk used.
- * @param snapshotBytes of the state that every member of a cluster snapshots: keys and values.
+ * @param keys the number of keys in a key-value store.
+ * @param recordBytes the length of a log record, and of a command to a cluster that only echoes.
+ * @param batch the number of puts in one atomic batch.
+ * @param rate operations per second in the open loop without fsync.
+ * @param forcedRate operations per second in the open loop with fsync, low enough for a blocking API to keep up.
+ * @param inFlight the number of operations in flight when measuring throughput.
+ * @param runs the number of recorded turns per peer and durability.
+ * @param warmUpNs the unrecorded load before each recorded phase.
+ * @param compileNs the unrecorded load on a newly started JVM, for JIT compilation.
+ * @param operationsMax the operation limit of each phase without a fixed rate, which bounds disk use.
+ * @param snapshotBytes the total size of the keys and values that each cluster member snapshots.
  */
 public record PeersPlan(
     int keys,
@@ -32,7 +32,7 @@ public record PeersPlan(
     long snapshotBytes,
     long seed) {
 
-    /** A plan for peers that take their sizes, rates and durations from a workload file. */
+    /** Returns a plan for peers that take their sizes, rates and durations from a workload file. */
     public static PeersPlan of(final int keys, final int runs, final long seed) {
         return new PeersPlan(keys, 0, 0, 0, 0, 0, 0, 0, runs, 0, 0, 0, 0, 0, seed);
     }

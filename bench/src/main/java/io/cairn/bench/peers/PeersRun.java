@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Gives every peer its turns: A B C, A B C and so on, one durability after the other, a round to warm up before the recorded ones. Who fails is
- * named and has no more turns. One thread.
+ * Measures peers in alternating turns (A B C, A B C), one durability at a time, with a warm-up round before the recorded rounds. A peer that fails is
+ * reported and gets no more turns. Not thread-safe.
  */
 public final class PeersRun {
     private static final long SYNC_TIMEOUT_SECONDS = 60;
@@ -38,10 +38,9 @@ public final class PeersRun {
     /**
      * Prepares a run.
      *
-     * @param plan        the same for everybody.
-     * @param directory   on the disk in question; every peer gets one of its own in it.
-     * @param progress    is told whose turn it is.
-     * @param beforeRound measures the machine itself while nobody else does anything.
+     * @param directory a directory on the disk to measure, in which each peer gets a subdirectory.
+     * @param progress receives a message at the start of each turn.
+     * @param beforeRound measures the machine's baselines before each recorded round, while all peers are idle.
      */
     public PeersRun(final PeersPlan plan, final Path directory, final Consumer<String> progress, final Runnable beforeRound) {
         this.plan = plan;
@@ -54,21 +53,19 @@ public final class PeersRun {
     }
 
     /**
-     * Lets them all have their turns.
+     * Measures the peers without fsync and then with fsync. The peers must not be open.
      *
-     * @param peers not open.
-     * @throws IOException if a directory cannot be made or emptied.
+     * @throws IOException if a directory cannot be created or emptied.
      */
     public void run(final List<Peer> peers) throws IOException {
         run(peers, List.of(false, true));
     }
 
     /**
-     * The same for some durabilities.
+     * Measures the peers at the given durabilities. The peers must not be open.
      *
-     * @param peers        not open.
-     * @param durabilities true for the turns with fsync, false for those without.
-     * @throws IOException if a directory cannot be made or emptied.
+     * @param durabilities true for turns with fsync, false for turns without.
+     * @throws IOException if a directory cannot be created or emptied.
      */
     public void run(final List<Peer> peers, final List<Boolean> durabilities) throws IOException {
         try {
@@ -112,7 +109,7 @@ public final class PeersRun {
             final Turn turn = new Turn(plan, own, isForced, results == null, jitter);
             final List<Result> measured = take(peer, turn, results == runs.get(runs.size() - 1));
             if (!peer.isStateKept() && !resting.contains(peer)) {
-                // Deleted now, its dirty pages need not be written before the next turn.
+                // Delete the data now, so that its dirty pages need not be written back before the next turn.
                 IoUtil.delete(own.toFile(), true);
             }
             facts.computeIfAbsent(peer.name(), name -> new LinkedHashMap<>()).putAll(turn.facts());
@@ -149,7 +146,7 @@ public final class PeersRun {
         return results;
     }
 
-    /** What others, or a peer's own preparations, have left in the page cache is written now, and not while it is measured. */
+    /** Writes back the file system's dirty pages, so that write-back from earlier turns or from setup does not disturb the measurement. */
     private void settleDisk() {
         try {
             final Process sync = new ProcessBuilder("sync", "-f", directory.toString())
@@ -158,7 +155,7 @@ public final class PeersRun {
                 sync.destroyForcibly();
             }
         } catch (final IOException ex) {
-            // A system without that program: the disk settles when it does.
+            // The sync program is unavailable, so leave write-back to the kernel.
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
         }
@@ -181,34 +178,22 @@ public final class PeersRun {
         return cause.getClass().getSimpleName() + message;
     }
 
-    /**
-     * What was measured.
-     *
-     * @return results of each run; the name of the peer is the variant of each.
-     */
+    /** Returns the results of each run. The variant of each result is the name of its peer. */
     public List<List<Result>> runs() {
         return runs;
     }
 
-    /**
-     * What was noted besides.
-     *
-     * @return figures by name, by name of the peer.
-     */
+    /** Returns the values recorded with {@link Turn#note}, by peer name and then by metric name. */
     public Map<String, Map<String, Long>> facts() {
         return facts;
     }
 
-    /**
-     * Who could not be measured, or not to the end.
-     *
-     * @return reasons by name of the peer, with the series in brackets where it is that one alone.
-     */
+    /** Returns the reason for each failure, by peer name. If only one series failed, its name follows the peer's in parentheses. */
     public Map<String, String> passedOver() {
         return passedOver;
     }
 
-    /** What kept the thread that made the load from running, in all turns together. */
+    /** Returns the generator thread's jitter, accumulated over all turns. */
     public JitterMeter jitter() {
         return jitter;
     }

@@ -23,18 +23,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/**
- * An open RocksDB database with the settings that all suites share. Opened and closed by one thread; {@link #db} serves any thread.
- */
+/** An open RocksDB database with the settings that all suites share. One thread opens and closes it; {@link #db} is thread-safe. */
 public final class RocksDatabase implements AutoCloseable {
-    /** The write settings, for reports. */
+    /** Describes the write settings in reports. */
     public static final String WRITE_SETTINGS = "write-ahead log on, write buffer 64 MiB, no compression; with fsync: sync=true into a recycled log";
 
     private static final long WRITE_BUFFER_BYTES = 64L << 20;
     private static final long CACHE_BYTES_MIN = 512L << 20;
     private static final int BLOOM_BITS = 10;
     private static final int RECYCLED_LOGS = 4;
-    /** Small writes, because large ones leave large folios in the page cache, which slow every later fsync. */
+    /** Size of the writes that fill a log. Larger writes would leave large folios in the page cache, which slow every later fsync. */
     private static final int FILLER_BYTES = 4_000;
     private static final byte[] UNUSED_KEY = {0};
     private static final long COMPACTION_TIMEOUT_MINUTES = 10;
@@ -45,18 +43,20 @@ public final class RocksDatabase implements AutoCloseable {
     private final RocksDB db;
 
     /**
-     * Opens or creates a database.
+     * Opens or creates a database without compression or a memory limit.
      *
-     * @param directory  of its files.
-     * @param isSynced   whether a write returns only after an fsync; call {@link #recycleLog} before measuring such writes.
-     * @param stateBytes of the keys and values that will be read; 0 for a log, which needs neither cache nor filters.
-     * @throws RocksDBException if it cannot be opened.
+     * @param isSynced true if a write returns only after an fsync. Call {@link #recycleLog} before measuring such writes.
+     * @param stateBytes the size of the data that will be read, or 0 for use as a log, which needs no cache or filters.
+     * @throws RocksDBException if the database cannot be opened.
      */
     public RocksDatabase(final Path directory, final boolean isSynced, final long stateBytes) throws RocksDBException {
         this(directory, isSynced, stateBytes, Long.MAX_VALUE, CompressionType.NO_COMPRESSION);
     }
 
-    /** The same with compression and a memory budget. If the data needs more, the budget covers the memtables too, as RocksDB's manual advises. */
+    /**
+     * Opens or creates a database with compression and a memory budget. If the data exceeds the budget, memtables are charged to it too, as RocksDB's
+     * manual advises.
+     */
     public RocksDatabase(
         final Path directory, final boolean isSynced, final long stateBytes, final long cacheBytesMax, final CompressionType compression)
         throws RocksDBException {
@@ -89,7 +89,7 @@ public final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    /** Version and settings of a database that is read, on one line. */
+    /** Returns the version and settings of a database with the given data size, on one line. */
     public static String configuration(final long stateBytes) {
         return "RocksDB " + LibraryVersion.of(RocksDB.class) + ", " + WRITE_SETTINGS + "; HyperClockCache of " + (cacheBytes(stateBytes) >> 20)
             + " MiB, Bloom filters in tables and memtables, hash index in blocks";
@@ -104,21 +104,20 @@ public final class RocksDatabase implements AutoCloseable {
         return resource;
     }
 
-    /** The database. */
     public RocksDB db() {
         return db;
     }
 
-    /** The options of every measured write. */
+    /** Returns the options to use for every measured write. */
     public WriteOptions writeOptions() {
         return writeOptions;
     }
 
     /**
-     * Reaches the steady state of a long-running database, in which the log overwrites an old file and an fsync writes no metadata. The option
-     * alone does not suffice: RocksDB reuses only logs that it has filled and retired since it was opened. The data does not change.
+     * Brings the database to its long-running steady state, in which the log overwrites a recycled file and an fsync writes no metadata. Setting the
+     * option is not enough, because RocksDB recycles only logs that it has filled and retired since it was opened. The stored data is unchanged.
      *
-     * @throws IllegalStateException if RocksDB does not reuse a log, so that it is never measured without.
+     * @throws IllegalStateException if no log was recycled, so that RocksDB is never measured at that disadvantage.
      */
     public void recycleLog() throws RocksDBException, IOException {
         try (WriteOptions unsynced = new WriteOptions(); WriteBatch filler = new WriteBatch(); FlushOptions flush = new FlushOptions()) {
@@ -127,7 +126,7 @@ public final class RocksDatabase implements AutoCloseable {
                 for (long written = 0; written < WRITE_BUFFER_BYTES; written += FILLER_BYTES) {
                     db.write(unsynced, filler);
                 }
-                // A flush switches logs only if the memtable holds something.
+                // Write a tombstone, because a flush switches logs only if the memtable is not empty.
                 db.delete(writeOptions, UNUSED_KEY);
                 db.flush(flush.setWaitForFlush(true));
                 awaitCompactions();
@@ -145,7 +144,7 @@ public final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    /** Waits until background work left over from loading or opening is done. */
+    /** Waits until the flushes and compactions left over from loading or opening have finished. */
     public void awaitCompactions() throws RocksDBException {
         final long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(COMPACTION_TIMEOUT_MINUTES);
         while (db.getLongProperty("rocksdb.num-running-flushes") + db.getLongProperty("rocksdb.compaction-pending")

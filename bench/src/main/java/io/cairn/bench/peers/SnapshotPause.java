@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a series of puts has beside its latencies where every member wrote a snapshot meanwhile. Its figures are the longest wait and the 99.9th
- * percentile.
+ * The extra result fields of a put series that was measured while every member wrote a snapshot. Such a series is judged by its maximum and 99.9th
+ * percentile latency.
  */
 public final class SnapshotPause {
     private static final String STATE = "stateBytes";
@@ -23,12 +23,11 @@ public final class SnapshotPause {
     }
 
     /**
-     * Fields of the JSON.
+     * Returns the fields to add to {@link Result#more}.
      *
-     * @param stateBytes  keys and values in the state of every member.
-     * @param durationNs  from the request to the last member's snapshot.
-     * @param jitterNsMax the longest time meanwhile for which the machine kept the thread that makes the load.
-     * @return for {@link Result#more}.
+     * @param stateBytes the total size of each member's keys and values.
+     * @param durationNs the time from the snapshot request until the last member finished.
+     * @param jitterNsMax the generator thread's longest stall during that time.
      */
     public static Map<String, Object> fields(final long stateBytes, final long durationNs, final long jitterNsMax) {
         final Map<String, Object> fields = new LinkedHashMap<>();
@@ -43,10 +42,9 @@ public final class SnapshotPause {
     }
 
     /**
-     * The pauses in words.
+     * Returns a report line for each series that was measured during a snapshot.
      *
-     * @param results of all peers, with the median of each figure.
-     * @return a line for each series that has them.
+     * @param results the median results of all peers.
      */
     public static List<String> findings(final List<Result> results) {
         return results.stream().filter(SnapshotPause::isIn).map(SnapshotPause::finding).toList();

@@ -3,42 +3,25 @@ package io.cairn.bench.peers;
 import java.util.List;
 
 /**
- * Peers that do the same work, so that their series can be laid beside each other. A suite loads no library of a peer before that peer
- * is opened.
+ * A group of peers that run the same benchmark, so that their results can be compared. A suite must not load a peer's libraries until that peer is
+ * opened.
  */
 public interface Suite {
-    /**
-     * The name that a person picks it by.
-     *
-     * @return one lower-case word.
-     */
+    /** Returns the name used with {@code --suite}, as one lower-case word. */
     String name();
 
-    /**
-     * What is compared, for the head of the report.
-     *
-     * @return a phrase without a full stop.
-     */
+    /** Describes what is compared, as a phrase for the report's header without a final full stop. */
     String description();
 
-    /**
-     * The parts that can be measured singly.
-     *
-     * @return their names; empty if the suite runs only as a whole.
-     */
+    /** Returns the names of the parts that {@code --rows} can select, or an empty list if the suite cannot be split. */
     default List<String> rows() {
         return List.of();
     }
 
-    /**
-     * Everybody who takes turns, Cairn included, in the order of the report.
-     *
-     * @param plan sizes, rates and durations, the same for all.
-     * @return peers that are not open.
-     */
+    /** Creates the peers, including Cairn, in report order and without opening them. */
     List<Peer> peers(PeersPlan plan);
 
-    /** Stops what its peers share, after their last turn. */
+    /** Releases the resources that the peers share. Called after their last turn. */
     default void close() {
     }
 }

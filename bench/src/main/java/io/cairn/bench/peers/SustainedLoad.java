@@ -7,10 +7,11 @@ import org.HdrHistogram.Histogram;
 import java.util.LinkedHashMap;
 
 /**
- * Times one thread that works as fast as it can, for so long that what a product puts off (flushes, compactions, commits, snapshots) falls into it.
- * Each operation counts from the end of the one before, so no pause is left out. Such a series is judged by its rate and its longest pause.
+ * Times a single thread that runs operations at full speed, for long enough to include deferred work such as flushes, compactions, commits and
+ * snapshots. Each latency counts from the end of the previous operation, so no pause is missed. Such a series is judged by its rate and its longest
+ * pause.
  *
- * <p>Owned by the thread that works.
+ * <p>Owned by the thread that runs the operations.
  */
 public final class SustainedLoad {
     private static final String MODE = "sustained";
@@ -20,7 +21,7 @@ public final class SustainedLoad {
     private final long startNs = System.nanoTime();
     private long lastNs = startNs;
 
-    /** The clock runs from now on. */
+    /** Starts the clock. */
     public SustainedLoad() {
     }
 
@@ -28,11 +29,7 @@ public final class SustainedLoad {
         return MODE.equals(result.mode());
     }
 
-    /**
-     * Another operation is done.
-     *
-     * @return nanoseconds since the beginning.
-     */
+    /** Records a completed operation and returns the nanoseconds elapsed since construction. */
     public long onDone() {
         final long nowNs = System.nanoTime();
         pauses.recordValue(Math.min(PAUSE_MAX_NS, nowNs - lastNs));
@@ -40,7 +37,7 @@ public final class SustainedLoad {
         return nowNs - startNs;
     }
 
-    /** What was seen. */
+    /** Returns the rate and latencies recorded so far, as a series with the given name. */
     public Result result(final String name) {
         final long count = pauses.getTotalCount();
         return new Result(name, MODE, null, count * 1e9 / Math.max(1, lastNs - startNs), count, Latency.of(pauses), null, new LinkedHashMap<>());

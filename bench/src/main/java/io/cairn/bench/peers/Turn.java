@@ -16,13 +16,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * One turn of one peer, and the means to measure it: the same client model, clock, warm-up and durations for everybody. Every phase is run once
- * without being recorded, then for the report.
+ * One turn of one peer, with the measuring methods that all peers share so that they get the same client model, clock, warm-up and durations. Every
+ * phase runs once as a warm-up and is then recorded.
  *
- * <p>Owned by the thread that makes the load.
+ * <p>Owned by the generator thread.
  */
 public final class Turn {
-    /** Operations between two looks at the clock where only a rate is measured. */
+    /** Number of operations between clock readings when only throughput is measured. */
     private static final int BURST = 1_000;
 
     private final PeersPlan plan;
@@ -41,72 +41,50 @@ public final class Turn {
         this.jitter = jitter;
     }
 
-    /** Does something many times, for a rate without latencies. */
+    /** Runs operations in bulk, for measuring throughput without latencies. */
     @FunctionalInterface
     public interface Burst {
-        /**
-         * Does it.
-         *
-         * @throws Exception if it did not succeed.
-         */
+        /** Runs the given number of operations, and throws if one fails. */
         void run(int operations) throws Exception;
 
-        /**
-         * Waits for the answers that are still to come, once, before the clock stops.
-         *
-         * @throws Exception if there was none.
-         */
+        /** Waits for outstanding replies. Called once, before the clock stops. */
         default void drain() throws Exception {
         }
     }
 
-    /** What is the same for everybody. */
     public PeersPlan plan() {
         return plan;
     }
 
-    /**
-     * A directory of this peer alone, on the disk in question.
-     *
-     * @return an existing directory.
-     */
+    /** Returns an existing directory on the measured disk for this peer's exclusive use. */
     public Path directory() {
         return directory;
     }
 
     /**
-     * Whether an answer means that the operation survives a loss of power, on a majority where there are members.
-     *
-     * @return false where it need only survive a crash of the process.
+     * Returns true if a write must be fsynced (on a majority, in a cluster) before it is acknowledged. Otherwise it need only survive a process
+     * crash.
      */
     public boolean isForced() {
         return isForced;
     }
 
-    /**
-     * Cairn's name for a durability.
-     *
-     * @param isSynced whether writes wait for an fsync.
-     * @return {@code group} or {@code os}.
-     */
+    /** Returns Cairn's name for a durability level: {@code group} with fsync, or {@code os} without. */
     public static String durability(final boolean isSynced) {
         return isSynced ? "group" : "os";
     }
 
-    /**
-     * Whether this turn only warms up: its phases are short, and nobody reads its results.
-     *
-     * @return true for the first turn of each peer and durability.
-     */
+    /** Returns true for a peer's first turn at each durability. That turn is a short warm-up whose results are discarded. */
     public boolean isWarmUp() {
         return isWarmUp;
     }
 
     /**
-     * Notes something that is not an operation, such as {@code diskBytes} after the load; the last one of a name counts, a warm-up's too.
+     * Records a metric that is not a series, such as {@code diskBytes} after the load. The last value for a name is reported, even if it comes from a
+     * warm-up.
      *
-     * @param name  in the JSON, where it ends on its unit.
-     * @param value the figure; less is better.
+     * @param name the JSON field name, ending in its unit.
+     * @param value the measurement; lower is better.
      */
     public void note(final String name, final long value) {
         facts.put(name, value);
@@ -116,7 +94,7 @@ public final class Turn {
         return facts;
     }
 
-    /** Names a series that could not be measured, while the others of this turn count. */
+    /** Reports that one series could not be measured. The other series of this turn still count. */
     public void passOver(final String series, final Exception reason) {
         passedOver.put(series, reason);
     }
@@ -125,26 +103,22 @@ public final class Turn {
         return passedOver;
     }
 
-    /** A session on the calling thread, which is watched for jitter while it makes the load. */
+    /** Creates a busy-spinning load session for the calling thread, and measures that thread's jitter. */
     public LoadSession session(final Target target, final int inFlightMax) {
         return session(target, inFlightMax, BusySpinIdleStrategy.INSTANCE);
     }
 
-    /**
-     * The same for a thread that need not spin while it waits.
-     *
-     * @param idle what the thread does while nothing is due and nothing has been answered.
-     */
+    /** Creates a load session for the calling thread with the given idle strategy, and measures that thread's jitter. */
     public LoadSession session(final Target target, final int inFlightMax, final IdleStrategy idle) {
         return new LoadSession(target, inFlightMax, jitter, idle);
     }
 
     /**
-     * Keeps a window of operations in flight.
+     * Measures a closed loop with {@code window} operations in flight.
      *
-     * @param session   from {@link #session}.
-     * @param name      of the series, such as {@code put}; the durability is added to it.
-     * @param operation one of {@link io.cairn.bench.load.LoadOperation}.
+     * @param session a session created by {@link #session}.
+     * @param name the series name, such as {@code put}. A turn with fsync appends ", forced".
+     * @param operation a {@link io.cairn.bench.load.LoadOperation} constant.
      */
     public Result closed(final LoadSession session, final String name, final int operation, final int window) {
         final OperationMix mix = OperationMix.only(operation);
@@ -159,17 +133,17 @@ public final class Turn {
     }
 
     /**
-     * Sends at the plan's fixed rate for this durability, each operation timed from when it was due.
+     * Measures an open loop at the plan's rate for this durability.
      *
-     * @param session   from {@link #session}.
-     * @param name      of the series, such as {@code put}; the durability is added to it.
-     * @param operation one of {@link io.cairn.bench.load.LoadOperation}.
+     * @param session a session created by {@link #session}.
+     * @param name the series name, such as {@code put}. A turn with fsync appends ", forced".
+     * @param operation a {@link io.cairn.bench.load.LoadOperation} constant.
      */
     public Result open(final LoadSession session, final String name, final int operation) {
         return open(session, name, operation, isForced ? plan.forcedRate() : plan.rate());
     }
 
-    /** The same at another rate. */
+    /** Measures an open loop at the given rate in operations per second. */
     public Result open(final LoadSession session, final String name, final int operation, final long rate) {
         final OperationMix mix = OperationMix.only(operation);
         final KeyChooser keys = keys();
@@ -181,11 +155,9 @@ public final class Turn {
     }
 
     /**
-     * Does something as fast as it goes, with the clock read once in a thousand operations.
+     * Measures maximum throughput without latencies, reading the clock only once per thousand operations.
      *
-     * @param name  of the series, such as {@code append}; the durability is added to it.
-     * @return the rate, without latencies.
-     * @throws Exception if the burst does.
+     * @param name the series name, such as {@code append}. A turn with fsync appends ", forced".
      */
     public Result throughput(final String name, final Burst burst) throws Exception {
         Result result = rate(name, burst, plan.warmUpNs());

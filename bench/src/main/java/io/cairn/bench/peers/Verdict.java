@@ -11,9 +11,9 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * One figure of Cairn against the same figure of a peer. It is a tie if the runs overlap or the medians are within 3 %.
+ * Compares one metric between Cairn and a peer. The result is a tie if the runs' ranges overlap or the medians are within 3 %.
  *
- * @param figure as {@link Spread#of} takes it.
+ * @param figure the metric's name, as accepted by {@link Spread#of}.
  */
 record Verdict(String figure, Spread cairn, Spread peer) {
     private static final double TOLERANCE = 1.03;
@@ -22,7 +22,7 @@ record Verdict(String figure, Spread cairn, Spread peer) {
         return new Verdict(figure, Spread.of(cairn, figure), Spread.of(peer, figure));
     }
 
-    /** How many times better Cairn's median is; below 1 if it is worse. */
+    /** Returns the factor by which Cairn's median is better; below 1 if it is worse. */
     private double advantage() {
         final double ratio = Math.max(1, cairn.median()) / Math.max(1, peer.median());
         return Summary.RATE.equals(figure) ? ratio : 1 / ratio;
@@ -44,7 +44,7 @@ record Verdict(String figure, Spread cairn, Spread peer) {
         return Footprint.DISK.equals(figure) || Footprint.MEMORY.equals(figure);
     }
 
-    /** Such as {@code 1.80 × slower  (1.80 µs, 1.00 µs)}. */
+    /** Formats the verdict and both medians, such as {@code 1.80 × slower (1.80 µs, 1.00 µs)}. */
     String column() {
         return String.format(Locale.ROOT, "%-14s %-20s", words(), '(' + format(cairn.median()) + ", " + format(peer.median()) + ')');
     }

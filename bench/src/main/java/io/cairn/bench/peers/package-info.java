@@ -1,2 +1,2 @@
-/** Other stores, logs and clusters measured beside Cairn: what a peer is, how they take turns, and what their figures say about each other. */
+/** Compares Cairn with other stores, logs and clusters ("peers"): the interface that they implement, the alternating turns, and the verdicts. */
 package io.cairn.bench.peers;
