@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 
-/** Another build of Cairn, on which this benchmark's {@link StoreWorker} runs. */
+/** Runs this build's {@link StoreWorker} against another build of Cairn, to compare two versions. */
 public final class Baseline {
-    /** One class of each module that a store needs. */
+    /** One class from each Cairn module that a store needs, used to check a class path for completeness. */
     private static final List<String> CLASSES = List.of(
         "io/cairn/engine/StorageEngine.class", "io/cairn/snapshot/SnapshotVerifier.class", "io/cairn/fsm/StateMachine.class",
         "io/cairn/wal/WriteAheadLog.class");
@@ -24,10 +24,10 @@ public final class Baseline {
     }
 
     /**
-     * What a class path lacks. The worker would take that from the current build, and so compare it with itself.
+     * Returns the Cairn class files that a class path lacks. The worker would load those from the current build, which would then be compared with
+     * itself.
      *
-     * @param classPath as for {@code java -cp}.
-     * @return names of class files; empty if all of Cairn is there.
+     * @param classPath a class path in the format of {@code java -cp}.
      */
     public static List<String> missingClasses(final String classPath) {
         final List<String> missing = new ArrayList<>(CLASSES);
@@ -40,7 +40,7 @@ public final class Baseline {
         return missing;
     }
 
-    /** Whether the benchmark's classes share a jar or directory with the engine's, which would then hide those of any other build. */
+    /** Returns true if the benchmark classes share a jar or directory with the engine. That engine would then shadow the other build. */
     public static boolean isHidden() {
         return Stream.of(StoreWorker.class, DataDirectory.class)
             .anyMatch(type -> CLASSES.stream().anyMatch(name -> contains(new File(location(type)), name)));
@@ -57,7 +57,10 @@ public final class Baseline {
         }
     }
 
-    /** The benchmark's classes come first, because a release has its own; this program's class path last, for the libraries of the benchmark. */
+    /**
+     * Returns the worker's class path: the current benchmark classes (to shadow a release's own), then the other build, then this JVM's class path
+     * for libraries.
+     */
     static String workerClassPath(final String classPath) {
         return String.join(
             File.pathSeparator, location(StoreWorker.class), location(DataDirectory.class), classPath, System.getProperty("java.class.path"));

@@ -3,24 +3,24 @@ package io.cairn.bench.peers.capacity;
 import java.util.Map;
 
 /**
- * What {@link CapacityRun} measures with.
+ * The parameters of a {@link CapacityRun}. A "row" is one of the benchmarks in {@link CapacityRun#ROWS}.
  *
- * @param keys          of the rows without a memory limit.
- * @param sizeBytes     of keys and values in the rows load, memory and large.
- * @param memoryBytes   limit of a process in those rows; 0 for the limit that this process has.
- * @param overwrites    of all keys in the row space.
- * @param idleNs        after the deletes.
- * @param rate          puts per second before a kill, and in the row steady.
- * @param steadyNs      longest time of the puts before a kill.
- * @param threads       that get and put in the rows speed, load and memory.
- * @param durationNs    of each of their phases.
- * @param loadLimitNs   after which a peer's load in the rows load and memory is cut off.
- * @param runs          of each row.
- * @param cairnSettings what differs from Cairn's defaults, by key.
- * @param warmUpNs      before the recorded puts of the row steady.
- * @param sustainNs     of the recorded puts of the rows steady and speed; 0 for the default of each.
- * @param hasGets       whether the row load compacts and reads after its load.
- * @param baseline      class path of the store baseline, or null.
+ * @param keys the number of keys in the rows without a memory limit.
+ * @param sizeBytes the total size of keys and values in the rows load, memory and large.
+ * @param memoryBytes the memory limit of a store's process in those rows, or 0 to inherit this process's limit.
+ * @param overwrites how many times the row space overwrites every key.
+ * @param idleNs how long the row space waits after its deletes.
+ * @param rate puts per second in the rows open and steady.
+ * @param steadyNs the longest time for which the row open puts before the kill.
+ * @param threads the number of calling threads in the rows speed, load and memory.
+ * @param durationNs the length of each phase of those rows.
+ * @param loadLimitNs the time limit for loading a peer in the rows load and memory.
+ * @param runs how many times each row is repeated.
+ * @param cairnSettings overrides of Cairn's default configuration.
+ * @param warmUpNs the length of the warm-up in the row steady.
+ * @param sustainNs how long the rows steady and speed record puts, or 0 for each row's default.
+ * @param hasGets true if the row load also compacts and reads after loading.
+ * @param baseline the class path of another Cairn build to compare with, or null.
  */
 public record CapacityPlan(
     int keys, long sizeBytes, long memoryBytes, int overwrites, long idleNs, long rate, long steadyNs, int threads, long durationNs,

@@ -20,15 +20,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Runs rows for products in turns, each in a new directory, and collects the figures. One thread. */
+/** Runs the capacity benchmarks ("rows") on each product in turn, each time in a new directory, and collects the results. Not thread-safe. */
 public final class CapacityRun {
-    /** What can be measured; the last is for Cairn only. */
+    /** The names of the available benchmarks. {@code large} measures only Cairn. */
     public static final List<String> ROWS = List.of("open", "restart", "compacted", "space", "steady", "speed", "load", "memory", "large");
-    /** Cairn with {@code snapshot.fallback=false}. */
+    /** Product name for Cairn with {@code snapshot.fallback=false}. */
     public static final String NO_FALLBACK = "no-fallback";
-    /** Cairn from {@link CapacityPlan#baseline}. */
+    /** Product name for the other Cairn build given by {@link CapacityPlan#baseline}. */
     public static final String BASELINE = "baseline";
-    /** What can take part. */
+    /** The names of all products that can be measured. */
     public static final List<String> PRODUCTS = List.of("cairn", "rocksdb", "lmdb", NO_FALLBACK, BASELINE);
 
     private static final List<String> JVM_FLAGS = List.of(
@@ -36,12 +36,12 @@ public final class CapacityRun {
         "--add-opens=java.base/java.nio=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
     private static final long HEAP_MIB_MIN = 128;
     private static final long HEAP_MIB_PER_GIB = 56;
-    /** By default long enough for random reads to fill the caches, and for the JIT compiler. */
+    /** Warm-up time as a multiple of the phase duration. By default this is enough for random reads to fill the caches and for JIT compilation. */
     private static final int WARM_UP_FACTOR = 2;
-    /** The mix goes on for this many times its first phase, so that it includes the compactions that it causes. */
+    /** Duration of the sustained mix as a multiple of the phase duration, long enough to include the compactions that it causes. */
     private static final int SUSTAINED_FACTOR = 40;
     private static final int NEW_STORE_KEYS = 1_000;
-    /** For a new store to prepare its files in the background. */
+    /** Time allowed for a new store to preallocate its files in the background. */
     private static final long SETTLE_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long STEADY_NS = TimeUnit.MINUTES.toNanos(5);
     private static final long SPEED_PUTS_NS = TimeUnit.SECONDS.toNanos(30);
@@ -65,12 +65,11 @@ public final class CapacityRun {
     private boolean isJson;
 
     /**
-     * Nothing runs yet.
+     * Prepares the benchmark without running anything.
      *
-     * @param plan     sizes and times.
-     * @param place    a directory that each turn makes and deletes.
-     * @param progress is told what goes on.
-     * @param results  is told each figure as soon as it is known.
+     * @param place a directory that is created and deleted for each turn.
+     * @param progress receives progress messages.
+     * @param results receives each result as soon as it is measured.
      */
     public CapacityRun(final CapacityPlan plan, final Path place, final Consumer<String> progress, final Consumer<String> results) {
         this.results = results;
@@ -80,13 +79,13 @@ public final class CapacityRun {
     }
 
     /**
-     * Measures one row. A product that fails is noted, and the others go on.
+     * Measures one row. If a product fails, the failure is recorded and the others continue.
      *
-     * @param row      of {@link #ROWS}.
-     * @param products of {@link #PRODUCTS}.
-     * @param values   {@code random} or {@code json}.
-     * @param isNamed  whether the names of the figures begin with the kind of value.
-     * @throws IOException if the directory cannot be made or deleted.
+     * @param row one of {@link #ROWS}.
+     * @param products names from {@link #PRODUCTS}.
+     * @param values the kind of value, {@code random} or {@code json}.
+     * @param isNamed true to prefix the metric names with the kind of value.
+     * @throws IOException if the directory cannot be created or deleted.
      */
     public void run(final String row, final List<String> products, final String values, final boolean isNamed) throws IOException {
         isOrdered = "large".equals(row);
@@ -100,7 +99,7 @@ public final class CapacityRun {
             if (isLimited && plan.memoryBytes() > 0) {
                 names.forEach(name -> limits.put(name, new MemoryLimit(name, plan.memoryBytes())));
             }
-            // Stores can be open together only if each has a limit of its own.
+            // Stores can be open at the same time only if each has its own memory limit.
             final int together = hasTurns && !limits.isEmpty() ? names.size() : 1;
             for (int run = 1; run <= plan.runs(); run++) {
                 for (int i = 0; i < names.size(); i += together) {
@@ -139,7 +138,7 @@ public final class CapacityRun {
         failures.add(name + " in the row " + label + row + ": " + cause.getMessage());
     }
 
-    /** Each run is killed at another moment, so that the runs meet different points between two snapshots. */
+    /** Measures the time to open a store. Each run kills it after a different delay, to sample different points between two snapshots. */
     private void open(final int run) throws IOException {
         try (StoreProcess store = start()) {
             note("open an empty directory, ms", ask(store, "create") / NS_PER_MS);
@@ -205,7 +204,7 @@ public final class CapacityRun {
         }
     }
 
-    /** The stores run one after the other, because a process that is stopped between turns would find its snapshots due at other times. */
+    /** Measures load, get and put rates. The stores do not alternate here, because suspending a process would change when its snapshots are due. */
     private void speed() throws IOException {
         try (StoreProcess store = start()) {
             ask(store, "create");
@@ -274,7 +273,7 @@ public final class CapacityRun {
         }
     }
 
-    /** @return false if the store takes no turns, because its load failed, was cut off, or is all that is measured. */
+    /** Loads a store and adds it to the alternating turns. Returns false if its load failed or timed out, or if only the load is measured. */
     private boolean tryPrepare(final String row, final StoreProcess store, final StoreTurns turns) {
         try {
             ask(store, "create");
@@ -290,7 +289,7 @@ public final class CapacityRun {
         }
     }
 
-    /** @return false if it was cut off. */
+    /** Loads a store and records its rate, disk use and write amplification. Returns false if the load hit the time limit. */
     private boolean loadBeyondMemory(final StoreProcess store) throws IOException {
         final Optional<BlockDevice> device = device();
         store.sync();
@@ -359,7 +358,7 @@ public final class CapacityRun {
         return store.ask("loaded") * NS_PER_S / durationNs;
     }
 
-    /** Whether a product is a build or configuration of Cairn. */
+    /** Returns true if the product is a build or configuration of Cairn. */
     public static boolean isCairn(final String name) {
         return "cairn".equals(name) || NO_FALLBACK.equals(name) || BASELINE.equals(name);
     }
@@ -376,7 +375,7 @@ public final class CapacityRun {
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
         final List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         command.addAll(JVM_FLAGS);
-        // Cairn keeps its page tables on the heap. All products get the same.
+        // Cairn keeps its page tables on the heap, so the heap grows with the data. Every product gets the same heap.
         command.add("-Xmx" + heapMib() + "m");
         final String classPath = BASELINE.equals(product) ? Baseline.workerClassPath(plan.baseline()) : System.getProperty("java.class.path");
         command.addAll(List.of("-cp", classPath, StoreWorker.class.getName()));
@@ -395,7 +394,10 @@ public final class CapacityRun {
         }
     }
 
-    /** As the manual advises. Keys in order fill their pages, and do not change them during a snapshot. */
+    /**
+     * Returns the heap size that the manual recommends. An ordered load needs less, because it fills pages completely and does not modify them during
+     * a snapshot.
+     */
     private long heapMib() {
         final long mibPerGib = isOrdered ? HEAP_MIB_PER_GIB * 2 / 3 : HEAP_MIB_PER_GIB;
         return Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 4 + (mibPerGib * keys * StoreWorker.ENTRY_BYTES >> 30));
@@ -406,30 +408,22 @@ public final class CapacityRun {
         results.accept(product + ": " + label + figure + ": " + format(figure, value));
     }
 
-    /** A value as text: two decimals for a ratio, one for microseconds, otherwise none. */
+    /** Formats a metric's value with two decimals for a ratio, one for microseconds, and none otherwise. */
     public static String format(final String figure, final double value) {
         return String.format(Locale.ROOT, figure.contains(" / ") ? "%,.2f" : figure.endsWith(", us") ? "%,.1f" : "%,.0f", value);
     }
 
-    /** What could not be measured here, a line each. */
+    /** Returns notes about metrics that could not be measured on this machine. */
     public List<String> remarks() {
         return remarks;
     }
 
-    /**
-     * What was measured.
-     *
-     * @return by figure and product, the value of each run.
-     */
+    /** Returns the value from each run, by metric and then by product. */
     public Map<String, Map<String, List<Double>>> figures() {
         return figures;
     }
 
-    /**
-     * The turns that did not end.
-     *
-     * @return a line for each, which begins with the product.
-     */
+    /** Returns one line per failed turn, starting with the product's name. */
     public List<String> failures() {
         return failures;
     }

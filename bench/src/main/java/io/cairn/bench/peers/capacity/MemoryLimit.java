@@ -9,14 +9,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A memory limit for child processes, page cache included: a control group inside the one of this process, removed on close. */
+/**
+ * Limits the memory of child processes, including their page cache, through a cgroup nested in this process's own. The cgroup is removed on close.
+ */
 final class MemoryLimit implements AutoCloseable {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
     private final Path group;
     private final Thread cleanup = new Thread(this::removeQuietly, "cgroup-cleanup");
 
-    /** @throws BenchException where no such group can be made. */
+    /**
+     * Creates the cgroup.
+     *
+     * @throws BenchException if a cgroup with a memory limit cannot be created.
+     */
     MemoryLimit(final String name, final long bytes) {
         Path made = null;
         try {
@@ -36,14 +42,14 @@ final class MemoryLimit implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(cleanup);
     }
 
-    /** The command enters the group before it starts, so that a JVM sees the limit. */
+    /** Wraps a command so that it joins the cgroup before it starts, which lets a JVM see the limit at startup. */
     List<String> wrap(final List<String> command) {
         final List<String> words = new ArrayList<>(List.of("sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", group.resolve("cgroup.procs").toString()));
         words.addAll(command);
         return words;
     }
 
-    /** After an interrupt: a group cannot be removed while it has a process. */
+    /** Shutdown hook: kills the child processes and then removes the cgroup, which must be empty first. */
     private void removeQuietly() {
         for (final ProcessHandle child : ProcessHandle.current().children().toList()) {
             child.destroyForcibly();

@@ -7,7 +7,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Counts how often all of Cairn's published snapshots were replaced, which tells whether a run was long enough for a steady state. One thread. */
+/**
+ * Counts how many times Cairn has replaced its entire set of snapshots, which shows whether a run was long enough to reach a steady state. Not
+ * thread-safe.
+ */
 final class SnapshotTurnover {
     private final Path snapshots;
     private List<String> watched = List.of();
@@ -17,7 +20,7 @@ final class SnapshotTurnover {
         this.snapshots = snapshots;
     }
 
-    /** Looks at the directory, which need not exist. @return the replacements since the first call. */
+    /** Checks the snapshot directory, which need not exist, and returns the number of complete replacements since the first call. */
     int poll() throws IOException {
         if (!Files.isDirectory(snapshots)) {
             return count;

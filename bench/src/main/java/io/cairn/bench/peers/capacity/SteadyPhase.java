@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ObjDoubleConsumer;
 
-/** Overwrites the keys of a loaded store at a fixed rate, and measures what that costs on the disk. One thread. */
+/** Overwrites the keys of a loaded store at a fixed rate, and measures write amplification, disk use and latency. Not thread-safe. */
 final class SteadyPhase {
     private static final long REPORT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -22,7 +22,7 @@ final class SteadyPhase {
     private final SnapshotTurnover turnover;
     private long writtenBeforeBytes;
 
-    /** @param progress is told the figures so far, every ten seconds. */
+    /** Creates a phase that reports interim results to {@code progress} every ten seconds. */
     SteadyPhase(final StoreProcess store, final Optional<BlockDevice> device, final long liveBytes, final Consumer<String> progress) {
         this.store = store;
         this.device = device;
@@ -31,7 +31,9 @@ final class SteadyPhase {
         turnover = new SnapshotTurnover(store.directory().resolve("snapshots"));
     }
 
-    /** The writer is stopped during both syncs, so the bytes written and the bytes put cover the same puts. Call it once. */
+    /**
+     * Runs the phase; call this only once. The writer is stopped during the syncs at both ends, so bytes written and bytes put cover the same puts.
+     */
     void run(final long rate, final long durationNs, final ObjDoubleConsumer<String> figures) throws IOException {
         store.sync();
         writtenBeforeBytes = device.isPresent() ? device.get().writtenBytes() : 0;
@@ -62,7 +64,7 @@ final class SteadyPhase {
         figures.accept("put p99, us", store.ask("steady-latency 99") / NS_PER_US);
     }
 
-    /** How often all snapshots were replaced during {@link #run}. */
+    /** Returns how many times the entire set of snapshots was replaced during {@link #run}. */
     int turnovers() throws IOException {
         return turnover.poll();
     }

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** A {@link StoreWorker} in a new JVM, and what it takes of disk and memory. One thread. */
+/** Controls a {@link StoreWorker} in a child JVM and measures its disk and memory use. Not thread-safe. */
 final class StoreProcess implements AutoCloseable {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long SAMPLE_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -28,7 +28,7 @@ final class StoreProcess implements AutoCloseable {
     private final Path directory;
     private final PrintWriter commands;
     private final BufferedReader answers;
-    /** A suspended process would not notice the end of its input. */
+    /** Shutdown hook that kills the child. A suspended child would not notice that its standard input was closed. */
     private final Thread killer;
     private boolean isSampling;
     private boolean isSamplingMemory;
@@ -41,7 +41,7 @@ final class StoreProcess implements AutoCloseable {
     StoreProcess(final List<String> command, final Path directory) throws IOException {
         this.directory = directory;
         final ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        // glibc gives new threads new arenas and keeps what is freed in the old ones. RocksDB's block cache would take twice its size.
+        // Use one malloc arena. With glibc's per-thread arenas, freed memory is not reused and RocksDB's block cache takes twice its size.
         builder.environment().put("MALLOC_ARENA_MAX", "1");
         process = builder.start();
         killer = new Thread(process::destroyForcibly, "store-cleanup");
@@ -50,7 +50,7 @@ final class StoreProcess implements AutoCloseable {
         answers = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    /** Runs a command of the worker and returns its answer. */
+    /** Sends a command to the worker and returns its numeric reply. */
     long ask(final String command) throws IOException {
         commands.println(command);
         final long startNs = System.nanoTime();
@@ -73,7 +73,7 @@ final class StoreProcess implements AutoCloseable {
         throw new IOException("no answer to '" + command + "' in " + TIMEOUT_HOURS + " hours");
     }
 
-    /** Lets the store go on by itself. */
+    /** Waits for the given time while sampling resource use. Throws if the process exits. */
     void await(final long durationNs) throws IOException {
         final long startNs = System.nanoTime();
         while (System.nanoTime() - startNs < durationNs && process.isAlive()) {
@@ -85,7 +85,7 @@ final class StoreProcess implements AutoCloseable {
         }
     }
 
-    /** Stops the process, and writes its dirty pages to the disk. @return the nanoseconds that the writing took. */
+    /** Suspends the process with SIGSTOP, writes back its dirty pages, and returns the write-back time in nanoseconds. */
     long suspend() throws IOException {
         signal("STOP");
         final long startNs = System.nanoTime();
@@ -121,14 +121,14 @@ final class StoreProcess implements AutoCloseable {
         }
     }
 
-    /** From now on, the peak of the disk is looked for during commands and waits. An earlier peak is forgotten. */
+    /** Resets the peak disk use and starts sampling it during commands and waits. */
     void watch() {
         peakDiskBytes = 0;
         isSampling = true;
         sampledNs = System.nanoTime();
     }
 
-    /** The same, and the peaks of memory too. */
+    /** Like {@link #watch}, and also samples peak memory use. */
     void watchWithMemory() {
         isSamplingMemory = true;
         watch();
@@ -147,7 +147,7 @@ final class StoreProcess implements AutoCloseable {
                     stateBytes();
                 }
             } catch (final IOException | UncheckedIOException ignore) {
-                // The process has ended, which the caller notices.
+                // The process has exited. The calling loop detects and reports that.
             }
             sampledNs = System.nanoTime();
         }
@@ -165,7 +165,7 @@ final class StoreProcess implements AutoCloseable {
         return Math.max(stateBytes(), peakStateBytes);
     }
 
-    /** The memory of Cairn's page cache, by its counter; 0 for other products. */
+    /** Returns the size of Cairn's page cache from its counters file, or 0 for other products. */
     private long stateBytes() {
         final Path counters = directory.resolve("counters.dat");
         if (!Files.exists(counters)) {
@@ -179,14 +179,14 @@ final class StoreProcess implements AutoCloseable {
         }
     }
 
-    /** Includes files that are deleted but still open. */
+    /** Returns the store's disk use, including deleted files that are still open. */
     long diskBytes() throws IOException {
         final long bytes = DiskUsage.bytes(directory, process.pid());
         peakDiskBytes = Math.max(peakDiskBytes, bytes);
         return bytes;
     }
 
-    /** Anonymous resident memory of the whole JVM; the page cache is not in it. */
+    /** Returns the anonymous resident memory of the child JVM, which excludes the OS page cache. */
     long memoryBytes() throws IOException {
         final long bytes = Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream().filter(line -> line.startsWith("RssAnon:"))
             .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10).sum();
@@ -194,14 +194,14 @@ final class StoreProcess implements AutoCloseable {
         return bytes;
     }
 
-    /** Sends SIGKILL and waits for the end. */
+    /** Sends SIGKILL and waits for the process to exit. */
     @Override
     public void close() {
         process.destroyForcibly().onExit().join();
         try {
             Runtime.getRuntime().removeShutdownHook(killer);
         } catch (final IllegalStateException ignore) {
-            // The JVM is shutting down already.
+            // The JVM is already shutting down.
         }
     }
 }

@@ -8,34 +8,37 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Loaded stores that take short turns, so that a change in the speed of the machine affects all alike. Between its turns a process is stopped, so
- * its compactions run in its own time only. One thread.
+ * Alternates between loaded stores in short turns, so that changes in the machine's speed affect all of them equally. Each process is suspended
+ * between its turns, so its compactions run only during its own turns. Not thread-safe.
  */
 final class StoreTurns {
-    /** The turns of all others must be shorter than {@code snapshot.trigger.idle}, or Cairn would compact as an idle node does. */
+    /**
+     * Length of a turn. The other stores' turns must add up to less than {@code snapshot.trigger.idle}, or Cairn would consider itself idle and
+     * compact.
+     */
     private static final long TURN_NS = TimeUnit.SECONDS.toNanos(3);
-    /** Not recorded: the threads of a turn start meanwhile. */
+    /** Unrecorded time at the start of a turn, while its threads start. */
     private static final long LEAD_IN_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Map<String, StoreProcess> stores = new LinkedHashMap<>();
     private final BiConsumer<String, IOException> onFailure;
 
-    /** @param onFailure is told of a product that fails, which takes no more turns. */
+    /** Creates an empty rotation. If a product fails, {@code onFailure} is called and the product gets no more turns. */
     StoreTurns(final BiConsumer<String, IOException> onFailure) {
         this.onFailure = onFailure;
     }
 
-    /** The caller still closes the store. */
+    /** Suspends a store and adds it to the rotation. The caller remains responsible for closing it. */
     void add(final String product, final StoreProcess store) throws IOException {
         store.suspend();
         stores.put(product, store);
     }
 
     /**
-     * Runs a workload on each store for the same time.
+     * Runs a workload on each store for the same total time.
      *
-     * @param workload a command of the worker, without its times.
-     * @return operations per second by product. The time to write back what a turn left in the system's page cache counts.
+     * @param workload a worker command without its duration arguments.
+     * @return operations per second by product. The time to write back a turn's dirty pages counts against that product.
      */
     Map<String, Double> measure(final String workload, final long durationNs) {
         final long rounds = Math.max(1, (durationNs + TURN_NS - 1) / TURN_NS);

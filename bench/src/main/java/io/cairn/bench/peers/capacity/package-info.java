@@ -1,5 +1,5 @@
 /**
- * Restart time, disk and memory of embedded stores, and their speed with more data than memory. Each store runs in a process of its own, which can
- * be killed and limited.
+ * Measures the restart time, disk use and memory use of embedded stores, and their speed with more data than memory. Each store runs in its own
+ * process, so that it can be killed or given a memory limit.
  */
 package io.cairn.bench.peers.capacity;
