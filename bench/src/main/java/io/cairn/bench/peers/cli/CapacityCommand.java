@@ -32,7 +32,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /**
- * {@code cairn-bench capacity}: restart time, disk, bytes written, memory and data larger than memory, beside RocksDB and LMDB.
+ * {@code cairn-bench capacity}: compares Cairn with RocksDB and LMDB on restart time, disk use, bytes written, memory use, and data larger than
+ * memory.
  */
 @Command(
     name = "capacity",
@@ -251,7 +252,7 @@ final class CapacityCommand implements Callable<Integer> {
         return CapacityRun.format(figure, spread.median()) + (runs.size() == 1 ? "" : range);
     }
 
-    /** Of the medians. */
+    /** Formats the ratio of the two medians, or "-" if it is undefined. */
     private static String ratio(final List<Double> runs, final List<Double> baselineRuns) {
         return runs == null || baselineRuns == null || spread(baselineRuns).median() == 0 ? "-" :
             String.format(Locale.ROOT, "%.2f", spread(runs).median() / spread(baselineRuns).median());

@@ -28,7 +28,7 @@ import java.util.Map;
  */
 final class PeerSuites {
     private static final List<String> SERVICE_OPTIONS = List.of("--threads", "--distribution", "--threading", "--set");
-    /** These would make the comparison unfair, or keep data from one turn to the next. */
+    /** Keys that the user may not override, because that would make the comparison unfair or carry data from one turn to the next. */
     static final List<String> FIXED_KEYS = List.of("durability", "wal.dir", "snapshot.dir", "state.dir");
 
     @Option(names = "--suite", paramLabel = "NAME",
@@ -62,7 +62,7 @@ final class PeerSuites {
     @Option(names = "--set", paramLabel = "KEY=VALUE", description = "service: override a key of Cairn's configuration; may be repeated.")
     private Map<String, String> overrides = new LinkedHashMap<>();
 
-    /** The selected suite. Options that it would ignore are refused. */
+    /** Returns the selected suite, and rejects options that do not apply to it. */
     Suite suite(final CommandLine commandLine, final boolean isStreamsCommand) {
         final List<String> serviceOptions = SERVICE_OPTIONS.stream().filter(commandLine.getParseResult()::hasMatchedOption).toList();
         final String implied = isStreamsCommand ? PeersCommand.STREAMS : serviceOptions.isEmpty() ? "kv" : ServiceSuite.NAME;
@@ -105,12 +105,12 @@ final class PeerSuites {
         return new ServiceSuite(rows, threads.stream().distinct().toList(), distribution, settings);
     }
 
-    /** True for the turns with fsync, false for those without. */
+    /** Returns the durabilities to measure: true means with fsync, false without. */
     List<Boolean> durabilities() {
         return durability == null ? List.of(false, true) : List.of(durability == Durability.GROUP);
     }
 
-    /** The peers that were asked for, and Cairn in any case: without it there is nothing to compare. */
+    /** Returns the peers selected by {@code --only}. Cairn is always included, because the others are compared with it. */
     List<Peer> pick(final List<Peer> peers, final CommandLine commandLine) {
         if (only == null) {
             return peers;

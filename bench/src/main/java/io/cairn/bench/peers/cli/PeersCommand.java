@@ -34,9 +34,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn-bench peers}: what people would pick instead of Cairn, measured beside it, in turns, in one run.
- */
+/** {@code cairn-bench peers}: compares Cairn with alternative products, measuring them in alternating turns within one run. */
 @Command(
     name = "peers",
     aliases = PeersCommand.STREAMS,
@@ -126,7 +124,7 @@ final class PeersCommand implements Callable<Integer> {
         }
     }
 
-    /** Every suite has a peer on RocksDB, and none can be set up without its classes. */
+    /** Throws a helpful error if RocksDB is not on the class path. Every suite includes a RocksDB-based peer and needs its classes. */
     static void requireLibrary() {
         try {
             Class.forName("org.rocksdb.RocksDB", false, PeersCommand.class.getClassLoader());

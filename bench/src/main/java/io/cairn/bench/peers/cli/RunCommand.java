@@ -36,7 +36,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code cairn-bench run}: a workload file on Cairn and its peers, in turns. */
+/** {@code cairn-bench run}: runs a workload file on Cairn and the selected peers, in alternating turns. */
 @Command(
     name = "run",
     description = {
@@ -64,7 +64,7 @@ final class RunCommand implements Callable<Integer> {
     private static final int RUNS_MAX = 100;
     private static final int FLOOR_RECORD_BYTES_MAX = 4_096;
     private static final long SEED = 1;
-    /** Each of these keys has an option of the same name. */
+    /** The workload keys that can be overridden by a command-line option of the same name. */
     private static final List<String> OVERRIDES = List.of("keys", "threads", "rate", "duration", "warmup", "durability");
 
     @Spec

@@ -19,9 +19,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Turns what {@code cairn-bench run} measured into a document. */
+/** Builds the report of {@code cairn-bench run} from its measurements. */
 record RunReport(Workload workload, List<Peer> peers, PeersRun run) {
-    /** @param profile of the first Cairn; null for a cluster. */
+    /** Builds the report. {@code profile} is the profile of the first embedded Cairn, or null for a remote cluster. */
     Document document(final String profile, final List<String> warnings, final DataDirectory directory, final List<Floor> floors) {
         final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList());
         final List<Result> medians = comparison.medians();
@@ -50,7 +50,7 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run) {
             medians, floors, run.runs(), more);
     }
 
-    /** For each store and number of threads at a fixed rate: whether it kept up, and how much of the latency is the timer's. */
+    /** Returns notes on fixed-rate results: which stores did not keep up, and how much of the latency is thread wake-up delay. */
     private List<String> loadFindings(final List<Result> medians) {
         final List<Result> totals = medians.stream().filter(result -> Long.valueOf(workload.rate()).equals(result.rate())).toList();
         final List<String> findings = new ArrayList<>();

@@ -35,7 +35,7 @@ final class RunStores {
     private static final String CAIRN = "cairn";
     private static final String PROFILE = "profile";
     private static final List<String> EMBEDDED_OPTIONS = List.of("--durability", "--profile", "--config", "--set", "--variant");
-    /** A variant's text also names its directory. */
+    /** The allowed syntax of {@code --variant}. It is restrictive because the text is also used as a directory name. */
     private static final Pattern VARIANT = Pattern.compile("[\\w.-]+=[\\w.%-]+(,[\\w.-]+=[\\w.%-]+)*");
 
     @Option(names = "--peers", paramLabel = "NAME", split = ",", description = "Products that take turns with Cairn: rocksdb, lmdb (default: none).")
@@ -71,7 +71,7 @@ final class RunStores {
         return cluster != null;
     }
 
-    /** Refuses options that contradict each other or would be ignored. */
+    /** Rejects options that contradict each other or would be ignored. */
     void check(final CommandLine commandLine) {
         for (final String product : products) {
             DataOptions.require(commandLine, WorkloadPeer.PRODUCTS.contains(product),
@@ -99,12 +99,12 @@ final class RunStores {
         return keys;
     }
 
-    /** The workload with the durability of Cairn's configuration, unless it has its own. */
+    /** Returns the workload with its durability filled in from Cairn's configuration, unless it specifies its own. */
     Workload withDurability(final Workload workload) {
         return workload.with("durability", configuration(settings(workload, Map.of())).text(ConfigKeys.DURABILITY));
     }
 
-    /** The profile of the first Cairn; null for a cluster. */
+    /** Returns the profile of the first embedded Cairn, or null for a remote cluster. */
     String profileName(final Workload workload) {
         return isRemote() ? null : configuration(settings(workload, Map.of())).profileName();
     }
@@ -116,7 +116,7 @@ final class RunStores {
         return new EngineSettings(ownProfile != null ? ownProfile : profile, workload.durability(), null, keys, config);
     }
 
-    /** Refuses invalid settings before any time is spent. */
+    /** Resolves the settings, which rejects invalid ones before the benchmark starts. */
     private static EffectiveConfiguration configuration(final EngineSettings settings) {
         final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(settings.profile()).file(settings.file());
         settings.overrides().forEach(builder::set);
@@ -130,11 +130,11 @@ final class RunStores {
         return configuration;
     }
 
-    /** The stores by name, in the order of their turns. None is open. */
+    /** Creates the stores without opening them, keyed by name in turn order. */
     Map<String, SharedStore> stores(final Workload workload) {
         final Map<String, SharedStore> stores = new LinkedHashMap<>();
         if (isRemote()) {
-            // Reports a malformed address or an unreadable secret now.
+            // Build a context now, so that a malformed address or unreadable secret is reported before the benchmark starts.
             clientContext();
             stores.put(CAIRN, new RemoteCairn(this::clientContext));
         } else {
@@ -151,14 +151,14 @@ final class RunStores {
         return stores;
     }
 
-    /** What is wrong with the settings of the {@link #stores}. */
+    /** Returns warnings about the settings of the {@link #stores}. */
     List<String> warnings() {
         return warnings;
     }
 
     private void addEmbedded(final Map<String, SharedStore> stores, final String name, final EngineSettings settings) {
         final EffectiveConfiguration configuration = configuration(settings);
-        // A production file may name the directories of a real store.
+        // Reject configured directories, because a production configuration file may point at a real store.
         for (final ConfigKey key : ConfigKeys.all()) {
             if (key != ConfigKeys.DURABILITY && PeerSuites.FIXED_KEYS.contains(key.name()) && !configuration.text(key).isEmpty()) {
                 throw new BenchException(key.name() + " is set (" + configuration.setting(key).origin()
