@@ -8,18 +8,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The blocks that a running store takes on the disk. Java cannot read a file's block count, so {@code du} does. */
+/** Measures the disk space allocated to a running store. It uses {@code du}, because Java cannot read a file's block count. */
 final class DiskUsage {
     private DiskUsage() {
     }
 
-    /** Includes the deleted files of the directory that the process still has open. A file counts once, also if it is renamed meanwhile. */
+    /**
+     * Returns the space used by the directory, including deleted files that the process still has open. A file that is renamed meanwhile counts only
+     * once.
+     */
     static long bytes(final Path directory, final long pid) throws IOException {
         final List<String> command = new ArrayList<>(List.of("du", "-s", "-c", "-D", "-B1", directory.toString()));
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid + "/fd"))) {
             descriptors.filter(descriptor -> isDeletedFileOf(directory, descriptor)).forEach(descriptor -> command.add(descriptor.toString()));
         }
-        // Its status is ignored: it fails if a file vanishes while it counts, and still prints the total of the others.
+        // Ignore the exit status: du fails if a file vanishes while it runs, but still prints the total of the others.
         final Process du = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
         try {
             final List<String> lines = new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines().toList();
