@@ -8,9 +8,7 @@ import org.agrona.DirectBuffer;
 
 import java.nio.ByteOrder;
 
-/**
- * Hands answers of Aeron Cluster to whoever made the load. Owned by the generator's thread.
- */
+/** Forwards Aeron Cluster's replies to the load generator. Owned by the generator thread. */
 final class AeronAnswers implements EgressListener {
     private Target.Completions completions;
 

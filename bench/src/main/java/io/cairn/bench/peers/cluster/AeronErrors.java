@@ -6,8 +6,8 @@ import org.agrona.ErrorHandler;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The first error on any thread of Aeron Cluster, for whoever waits for answers. Warnings are part of its life: an election, a closing session. Any
- * thread.
+ * Captures the first error on any Aeron Cluster thread, so that the generator thread can rethrow it. Warnings are ignored, because elections and
+ * closing sessions produce them routinely. Thread-safe.
  */
 final class AeronErrors implements ErrorHandler {
     private final AtomicReference<Throwable> first = new AtomicReference<>();
@@ -19,7 +19,7 @@ final class AeronErrors implements ErrorHandler {
         }
     }
 
-    /** Throws what went wrong on another thread. */
+    /** Throws if any Aeron Cluster thread has reported an error. */
     void check() {
         final Throwable error = first.get();
         if (error != null) {

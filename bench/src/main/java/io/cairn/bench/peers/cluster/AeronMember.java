@@ -15,16 +15,13 @@ import java.nio.file.Path;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 
-/**
- * One member of Aeron Cluster: media driver, archive, consensus module and service. Each of them has a thread, as in the
- * product's own samples.
- */
+/** One member of Aeron Cluster: media driver, archive, consensus module and service, each on its own thread as in Aeron's samples. */
 final class AeronMember implements AeronNode {
     private static final int PORTS = 5;
     private static final long SESSION_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final int ARCHIVE_PORT = 4;
     private static final int SOCKET_BUFFER_BYTES = 2 << 20;
-    /** As the product's documentation advises where the network takes it: the loopback does. */
+    /** Aeron's documentation recommends this MTU if the network supports it, which loopback does. */
     static final int MTU_BYTES = 8 << 10;
     private static final String HOST = "127.0.0.1:";
     private static final String CHANNEL = "aeron:udp?endpoint=";
@@ -34,7 +31,7 @@ final class AeronMember implements AeronNode {
 
     private final DriverDirectory driverDirectory;
     private final OrderedState state = new OrderedState();
-    /** By default they back off, up to a millisecond: several times as slow where a command passes four threads. */
+    /** Yields instead of using Aeron's default backoff, whose sleeps of up to 1 ms make a command that crosses four threads several times slower. */
     private final YieldUnlessResting idle = new YieldUnlessResting();
     private MediaDriver driver;
     private Archive archive;
@@ -126,12 +123,12 @@ final class AeronMember implements AeronNode {
         return HOST + (basePort + id * PORTS + port);
     }
 
-    /** UDP ports of all members. */
+    /** Returns the number of UDP ports that the entire cluster needs. */
     static int ports() {
         return PORTS * MemberSettings.COUNT;
     }
 
-    /** Where clients send their commands, as Aeron Cluster takes it. */
+    /** Returns the members' ingress endpoints, in the format that an Aeron Cluster client expects. */
     static String ingressEndpoints(final int basePort) {
         final StringJoiner endpoints = new StringJoiner(",");
         for (int id = 0; id < MemberSettings.COUNT; id++) {

@@ -15,9 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/**
- * Aeron Cluster with three members, and a client whose media driver runs on the client's thread. One thread.
- */
+/** A three-member Aeron Cluster and a client whose media driver runs on the client's thread. Not thread-safe. */
 final class AeronMembers implements Members {
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long KEEP_ALIVE_NS = TimeUnit.SECONDS.toNanos(5);
@@ -60,7 +58,7 @@ final class AeronMembers implements Members {
             return cluster;
         } catch (final RuntimeException ex) {
             try (cluster) {
-                // A member's failure explains more than the client's timeout.
+                // Throw a member's error if there is one, because it is more informative than the client's timeout.
                 cluster.errors.check();
             }
             throw ex;
@@ -110,7 +108,7 @@ final class AeronMembers implements Members {
         driver.invoker().invoke();
     }
 
-    /** Its answers are never errors. */
+    /** Always returns an empty string, because the benchmark's Aeron service never replies with an error. */
     @Override
     public String lastFailure() {
         return "";

@@ -1,19 +1,17 @@
 package io.cairn.bench.peers.cluster;
 
-/**
- * A member of Aeron Cluster, in this process or in its own.
- */
+/** A member of Aeron Cluster, running either in this process or in a child process. */
 interface AeronNode extends AutoCloseable {
-    /** The member that is appointed as leader. */
+    /** The id of the member that is configured as the appointed leader. */
     int LEADER_ID = 0;
 
-    /** Snapshots that it has completed. */
+    /** Returns the number of snapshots that this member has completed. */
     long snapshots();
 
-    /** Has all members write a snapshot; called on the leader. */
+    /** Requests a snapshot on all members. Must be called on the leader. */
     void takeSnapshots();
 
-    /** Whether its threads sleep when they are idle, instead of yielding. */
+    /** Makes the member's idle threads sleep (true) or yield (false). */
     void resting(boolean isResting);
 
     @Override

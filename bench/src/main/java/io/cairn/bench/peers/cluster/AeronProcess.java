@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A member of Aeron Cluster in its own JVM, with the JVM flags of {@code cairn node}. Each byte on its standard input is a request, and the end
- * of that input stops it, so it never outlives the benchmark. It prints its number of snapshots whenever that changes.
+ * A member of Aeron Cluster in a child JVM with the flags of {@code cairn node}. Each byte on the child's standard input is a request. The child
+ * exits when that input is closed, so it never outlives the benchmark. It prints its snapshot count whenever the count changes.
  */
 final class AeronProcess implements AeronNode {
     private static final String SNAPSHOTS = "snapshots ";
@@ -38,7 +38,7 @@ final class AeronProcess implements AeronNode {
         startDaemon(() -> errors.onError(new IllegalStateException("process " + id + " ended: " + followOutput())));
     }
 
-    /** Returns the last message when the process has ended. */
+    /** Reads the child's output until it exits, tracking the snapshot count, and returns its last message. */
     private String followOutput() {
         String message = "no message";
         try (BufferedReader lines = process.inputReader()) {
@@ -91,7 +91,7 @@ final class AeronProcess implements AeronNode {
         }
     }
 
-    /** The member's process; the constructor shows the arguments. */
+    /** Entry point of the child process. The arguments are member id, base port, directory, fsync flag, key count, key length and value length. */
     public static void main(final String[] args) throws InterruptedException {
         final MemberSettings settings = new MemberSettings(Path.of(args[2]), Boolean.parseBoolean(args[3]),
             Integer.parseInt(args[4]), Integer.parseInt(args[5]), Integer.parseInt(args[6]), ClusterPeer.IN_FLIGHT_MAX);

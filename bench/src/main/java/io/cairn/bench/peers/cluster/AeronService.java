@@ -13,7 +13,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Cairn's key-value machine in Aeron Cluster. A message is a number and a command; the answer is that number. Owned by the service's thread.
+ * Runs Cairn's key-value state machine as an Aeron Cluster service. A request is an eight-byte correlation number followed by a command, and the
+ * reply echoes that number. Owned by the service thread.
  */
 final class AeronService implements ClusteredService {
     private static final int SNAPSHOT_PIECE_BYTES = 1 << 20;
@@ -47,7 +48,7 @@ final class AeronService implements ClusteredService {
         }
     }
 
-    /** Whoever is gone gets no answer. */
+    /** Returns true if an offer failed only temporarily. Other failures, such as a disconnected client, are not retried. */
     private static boolean isToBeOfferedAgain(final long position) {
         return position == Publication.BACK_PRESSURED || position == Publication.ADMIN_ACTION;
     }

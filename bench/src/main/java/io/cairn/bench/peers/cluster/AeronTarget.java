@@ -15,8 +15,8 @@ import org.agrona.concurrent.AgentInvoker;
 import java.nio.ByteOrder;
 
 /**
- * A client of Aeron Cluster as a target of load: commands are written straight into the log buffer, and the client's media driver runs on the same
- * thread. Owned by the generator's thread.
+ * A load target that sends to Aeron Cluster. It encodes commands directly into the publication's log buffer, and runs the client's media driver on
+ * the calling thread. Owned by the generator thread.
  */
 final class AeronTarget implements Target {
     private final AgentInvoker driver;

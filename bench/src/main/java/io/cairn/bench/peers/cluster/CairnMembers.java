@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * Cairn with three members in this process, each with the threads that its profile gives it, and a client whose media driver runs on the client's
- * thread. One thread.
+ * A three-member Cairn cluster in this process, with the profile's threading, and a client whose media driver runs on the client's thread. Not
+ * thread-safe.
  */
 final class CairnMembers implements Members {
     static final String CLIENT =
@@ -63,7 +63,7 @@ final class CairnMembers implements Members {
         return settings.cairn().context(settings.memberDirectory(id)).cluster(cluster);
     }
 
-    /** A client without a thread. */
+    /** Returns the context of a client in invoker mode, which has no thread of its own. */
     static CairnClientContext clientContext(final String endpoints, final MemberSettings settings) {
         return new CairnClientContext().cluster(endpoints).invoker(true).inFlightMax(settings.inFlightMax()).timeout(PATIENCE);
     }
@@ -96,7 +96,7 @@ final class CairnMembers implements Members {
 
     @Override
     public BooleanSupplier takeSnapshots() {
-        // A member that lags behind would write less than the whole state.
+        // Wait until all members have caught up, because a lagging member would snapshot only part of the state.
         final long index = engines.stream().mapToLong(StorageEngine::appliedIndex).max().orElseThrow();
         final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
         final BooleanSupplier isWritten = whenAll(engines.stream().map(engine -> caughtUp.thenCompose(all -> engine.takeSnapshot())).toList());
@@ -108,7 +108,7 @@ final class CairnMembers implements Members {
         };
     }
 
-    /** Whether all is done; throws what went wrong. */
+    /** Returns a check that is true once all futures have completed, and that throws if one has failed. */
     static BooleanSupplier whenAll(final List<? extends CompletableFuture<?>> snapshots) {
         final CompletableFuture<Void> all = CompletableFuture.allOf(snapshots.toArray(new CompletableFuture<?>[0]));
         return () -> {
@@ -121,7 +121,7 @@ final class CairnMembers implements Members {
 
     @Override
     public void close() {
-        // The client says goodbye while members still run.
+        // Close the client first, while the members can still process its disconnect.
         CloseHelper.quietCloseAll(target, client);
         CloseHelper.closeAll(engines);
     }

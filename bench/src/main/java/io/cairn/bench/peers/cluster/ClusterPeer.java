@@ -22,14 +22,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A cluster of three. Everybody has the same phases: one put in flight, a fixed rate, a higher one, and many in flight. In each recorded turn without
- * fsync, members with a larger state then write a snapshot while puts go on. Members in this JVM are started for each turn; processes rest between
- * turns, so that they warm up only once.
+ * Benchmarks a three-member cluster of any product with the same phases: one put in flight, a fixed rate, a higher fixed rate, and many puts in
+ * flight. Each recorded turn without fsync then measures puts during a snapshot, on new members with a larger state.
+ *
+ * <p>In-process members are started for each turn. Member processes stay idle between turns, so that they warm up only once.
  */
 final class ClusterPeer implements Peer {
-    /** Commands that a client may leave unanswered, whatever the phase: in an open loop those that are due wait beyond it, and the wait counts. */
+    /** Maximum number of commands in flight in any phase. In an open loop, further commands wait, and the wait counts as latency. */
     static final int IN_FLIGHT_MAX = 1_024;
-    /** Commands in flight where throughput counts. */
+    /** Number of commands in flight when measuring throughput. */
     static final int MANY = 1_000;
     private static final int BUSY = 5;
     private static final String PUT = "put";
@@ -43,19 +44,17 @@ final class ClusterPeer implements Peer {
     private final List<String> rows;
     private final Function<MemberSettings, Members> launcher;
     private Members members;
-    /** Drives the client while the members rest; otherwise null. */
+    /** The thread that keeps the client connected between turns, or null while the members are not resting. */
     private Thread keeper;
     private volatile boolean isResting;
 
     /**
-     * A peer that is not open.
+     * Creates the peer without starting any member.
      *
-     * @param name          that a person picks it by.
-     * @param configuration what somebody needs to measure the same.
-     * @param isCairn       whether it is what others are compared to.
-     * @param isProcesses   whether each member has its own JVM.
-     * @param rows          of {@link ClusterSuite} that are measured.
-     * @param launcher      starts members; no class of a product is loaded before.
+     * @param configuration supplies the version and settings for the report.
+     * @param isProcesses true if each member runs in its own JVM.
+     * @param rows the rows of {@link ClusterSuite} to measure.
+     * @param launcher starts the members. The product's classes are not loaded before they are needed.
      */
     ClusterPeer(
         final String name, final Supplier<String> configuration, final boolean isCairn, final boolean isProcesses, final List<String> rows,
@@ -88,7 +87,7 @@ final class ClusterPeer implements Peer {
         return isProcesses ? "three processes" : Peer.super.shape();
     }
 
-    /** New JVMs warm up in their first turn. */
+    /** Member processes skip the warm-up round, because they warm up during their first recorded turn. */
     @Override
     public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
         return !(isWarmUp && isProcesses) && (!isForced || rows.contains(ClusterSuite.PUT));
@@ -124,7 +123,7 @@ final class ClusterPeer implements Peer {
         return results;
     }
 
-    /** The same with the reason why the last command failed, where one did. */
+    /** Adds the reason for the last failed command to the exception's message, if a command has failed. */
     static IllegalStateException explained(final IllegalStateException thrown, final Members members) {
         final String reason = members.lastFailure();
         return reason.isEmpty() ? thrown : new IllegalStateException(thrown.getMessage() + "; the last one: " + reason, thrown);
@@ -138,13 +137,14 @@ final class ClusterPeer implements Peer {
             final PeersPlan plan = turn.plan();
             final OperationMix puts = OperationMix.only(LoadOperation.PUT);
             final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, plan.keys(), plan.seed());
-            // Many in flight never take the paths of waiting, which must be compiled too.
+            // Warm up with all three load patterns, because a saturating load never reaches the idle paths, which need JIT compilation too.
             session.closed(puts, keys, MANY, 1 + plan.compileNs() / 2, Long.MAX_VALUE);
             session.open(puts, keys, plan.rate(), 1 + plan.compileNs() / 4);
             session.closed(puts, keys, 1, 1 + plan.compileNs() / 4, Long.MAX_VALUE);
         }
         final long rate = turn.plan().rate();
-        // A client that only yields can take a whole core from the members. Which way is faster depends on the product.
+        // Also measure with a sleeping client, because a yielding one can take an entire core from the members. Which is faster depends on the
+        // product.
         final LoadSession sleeping = turn.session(members.target(), IN_FLIGHT_MAX, new SleepingIdleStrategy(CLIENT_SLEEP_NS));
         return List.of(
             turn.closed(session, PUT, LoadOperation.PUT, 1),

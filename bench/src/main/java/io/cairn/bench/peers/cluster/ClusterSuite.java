@@ -8,9 +8,7 @@ import io.cairn.bench.peers.service.ClusterServicePeer;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Clusters of three members on the loopback, each member on threads of its own.
- */
+/** Compares replicated three-member clusters on the loopback interface. Every member runs on its own threads. */
 public final class ClusterSuite implements Suite {
     static final String PUT = "put";
     static final String SNAPSHOT = "snapshot";
@@ -18,12 +16,12 @@ public final class ClusterSuite implements Suite {
 
     private final List<String> selectedRows;
 
-    /** With all rows. */
+    /** Creates a suite that measures all rows. */
     public ClusterSuite() {
         this(List.of());
     }
 
-    /** With some of {@link #rows}; all if the list is empty. */
+    /** Creates a suite that measures the given {@link #rows}, or all of them if the list is empty. */
     public ClusterSuite(final List<String> selectedRows) {
         this.selectedRows = selectedRows;
     }

@@ -6,12 +6,12 @@ import org.agrona.MutableDirectBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A put as the state machine of SOFAJRaft takes it: a number that comes back with the answer (8 bytes, little-endian), the key, the value.
+ * Encodes puts for the SOFAJRaft state machine: a correlation number (8 bytes, little-endian), then the key, then the value.
  *
- * <p>Owned by the generator's thread.
+ * <p>Owned by the generator thread.
  */
 final class Commands {
-    /** Where the key begins. */
+    /** Offset of the key within a command. */
     static final int KEY_OFFSET = Long.BYTES;
 
     private final KeyBytes bytes;
@@ -21,12 +21,11 @@ final class Commands {
         this.bytes = bytes;
     }
 
-    /** Length of every command. */
+    /** Returns the encoded length, which is the same for every command. */
     int length() {
         return KEY_OFFSET + bytes.keyBytes() + bytes.valueBytes();
     }
 
-    /** Writes a command. */
     void encode(final MutableDirectBuffer buffer, final int offset, final int key, final long number) {
         buffer.putLong(offset, number, ByteOrder.LITTLE_ENDIAN);
         buffer.putBytes(offset + KEY_OFFSET, bytes.key(key), 0, bytes.keyBytes());

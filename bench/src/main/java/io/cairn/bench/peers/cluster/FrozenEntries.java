@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * A copy-on-write image of a {@link KeyValueState}: it starts in constant time, and the applying thread never waits for the one that writes it.
+ * A copy-on-write snapshot of a {@link KeyValueState}. Creating it takes constant time, and the applying thread never waits for the snapshot writer.
  *
- * <p>The applying thread publishes an entry's old bytes before it first overwrites them. The writing thread copies a range of live entries and only
- * then lays the published ones over it. So if its copy holds any new byte of an entry, it also finds the old bytes.
+ * <p>The applying thread saves an entry's old bytes before it first overwrites them. The writer copies a range of live entries first, and then
+ * overlays the saved bytes. If its copy contains any new byte of an entry, it is therefore guaranteed to find the saved old bytes.
  */
 final class FrozenEntries {
     private static final int CHUNK_BYTES = 1 << 18;
@@ -26,7 +26,7 @@ final class FrozenEntries {
         this.entryBytes = entryBytes;
     }
 
-    /** Called by the applying thread before it overwrites the entry at this offset. */
+    /** Saves the old bytes of the entry at this offset. The applying thread must call this before overwriting the entry. */
     void preserve(final int offset) {
         if (!isWritten && offset < live.limit() && !originals.containsKey(offset)) {
             final byte[] original = new byte[entryBytes];
@@ -36,7 +36,7 @@ final class FrozenEntries {
         }
     }
 
-    /** Writes the entries as they were when frozen; once, on any thread. */
+    /** Writes the entries as they were at the time of the freeze. May be called once, from any thread. */
     void writeTo(final WritableByteChannel channel) throws IOException {
         final ByteBuffer chunk = ByteBuffer.allocateDirect(Math.max(1, CHUNK_BYTES / entryBytes) * entryBytes);
         try {

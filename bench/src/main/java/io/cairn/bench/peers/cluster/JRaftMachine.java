@@ -13,9 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * A key-value machine in SOFAJRaft. Owned by the thread of its node that applies.
- */
+/** The key-value state machine for SOFAJRaft. Owned by the node's apply thread. */
 final class JRaftMachine extends StateMachineAdapter {
     private static final String FILE = "state";
 
@@ -39,7 +37,7 @@ final class JRaftMachine extends StateMachineAdapter {
         }
     }
 
-    /** This call blocks the applying thread, so it copies nothing: another thread writes a copy-on-write image. */
+    /** Writes a copy-on-write snapshot on a separate thread, because SOFAJRaft calls this method on the apply thread. */
     @Override
     public void onSnapshotSave(final SnapshotWriter writer, final Closure done) {
         final FrozenEntries image = state.freeze();

@@ -18,9 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 
-/**
- * One member of SOFAJRaft. Its RPC listens on the loopback alone.
- */
+/** One member of a SOFAJRaft cluster. Its RPC server listens only on the loopback interface. */
 final class JRaftMember implements AutoCloseable {
     private static final String GROUP = "benchmark";
 
@@ -62,12 +60,11 @@ final class JRaftMember implements AutoCloseable {
         return options;
     }
 
-    /** The member as its library knows it. */
     Node node() {
         return node;
     }
 
-    /** Writes the whole state; completes when it is there. */
+    /** Starts a full snapshot, and returns a future that completes when it has been written. */
     CompletableFuture<Void> takeSnapshot() {
         final CompletableFuture<Void> written = new CompletableFuture<>();
         node.snapshot(status -> {

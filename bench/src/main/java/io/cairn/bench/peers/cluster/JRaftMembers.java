@@ -18,9 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/**
- * SOFAJRaft with three members in this process that reach each other through its own RPC. One thread.
- */
+/** A three-member SOFAJRaft cluster in this process, whose members communicate through SOFAJRaft's own RPC. Not thread-safe. */
 final class JRaftMembers implements Members {
     private static final Logger SERIALIZER_LOG = Logger.getLogger("com.caucho.hessian");
     private static final String HOST = "127.0.0.1";
@@ -40,7 +38,7 @@ final class JRaftMembers implements Members {
     }
 
     static JRaftMembers launch(final MemberSettings settings) {
-        // Its libraries say otherwise that they found nothing to log with, and which fields of the JDK they may not look into.
+        // Silence the libraries' warnings about a missing logging backend and about inaccessible JDK fields.
         System.setProperty("sofa.middleware.log.internal.level", "ERROR");
         SERIALIZER_LOG.setLevel(Level.OFF);
         final JRaftMembers cluster = new JRaftMembers();

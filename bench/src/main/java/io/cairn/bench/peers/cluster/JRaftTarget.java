@@ -14,8 +14,8 @@ import java.util.Queue;
 import java.util.function.Supplier;
 
 /**
- * The leader of SOFAJRaft as a target of load: tasks are applied in its process, and answers come back through a queue. Owned by the generator's
- * thread; only the queue is written by others.
+ * A load target that submits tasks directly to the in-process SOFAJRaft leader. Owned by the generator thread; SOFAJRaft's threads deliver the
+ * replies through a queue.
  */
 final class JRaftTarget implements Target {
     private final Supplier<Node> leaders;
@@ -24,7 +24,7 @@ final class JRaftTarget implements Target {
     private final Answer[] answerBySlot;
     private final UnsafeBuffer command = new UnsafeBuffer(0, 0);
     private String lastFailure = "";
-    /** Null where another one may lead by now. */
+    /** The current leader, or null after a failed task, because leadership may have changed. */
     private Node leader;
 
     JRaftTarget(final Supplier<Node> leaders, final Commands commands, final int inFlightMax) {
@@ -38,7 +38,7 @@ final class JRaftTarget implements Target {
         }
     }
 
-    /** What becomes of the command of a slot. */
+    /** The reusable completion callback for one slot. */
     private final class Answer implements Closure {
         private final int slot;
         private Status status;
@@ -54,7 +54,7 @@ final class JRaftTarget implements Target {
         }
     }
 
-    /** What the last task that failed was told; empty where none has. */
+    /** Returns the error message of the last failed task, or an empty string if none has failed. */
     String lastFailure() {
         return lastFailure;
     }
@@ -67,7 +67,7 @@ final class JRaftTarget implements Target {
         if (leader == null) {
             leader = leaders.get();
         }
-        // The node keeps the bytes in its log.
+        // Allocate a new array for each command, because the node retains it in its log.
         final byte[] bytes = new byte[commands.length()];
         command.wrap(bytes);
         commands.encode(command, 0, key, slot);

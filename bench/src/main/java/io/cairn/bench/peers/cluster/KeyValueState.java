@@ -7,10 +7,10 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteBuffer;
 
 /**
- * The state that SOFAJRaft is given: keys and values of fixed lengths, one entry behind the other outside the Java heap, found through
- * a hash index. It does less than a tree in order of keys, so that a peer is never slower for what the benchmark adds to it.
+ * The state of the SOFAJRaft state machine: fixed-length entries stored contiguously off-heap, with a hash index. It does less work than an ordered
+ * tree, so the benchmark's own code does not put SOFAJRaft at a disadvantage.
  *
- * <p>Owned by the thread that applies commands.
+ * <p>Owned by the apply thread.
  */
 final class KeyValueState {
     private final int keyBytes;
@@ -18,7 +18,7 @@ final class KeyValueState {
     private final int entriesMax;
     private final ByteBuffer memory;
     private final UnsafeBuffer entries;
-    /** Number of an entry, from 1; 0 where there is none. */
+    /** Open-addressing hash table of one-based entry numbers; 0 marks an empty slot. */
     private final int[] index;
     private int count;
     private FrozenEntries frozen;
@@ -36,13 +36,9 @@ final class KeyValueState {
         index = new int[BitUtil.findNextPositivePowerOfTwo(Math.max(2, entriesMax)) * 2];
     }
 
-    /**
-     * Stores a value.
-     *
-     * @param source holds the key and right behind it the value.
-     */
+    /** Inserts or overwrites an entry. At {@code offset}, {@code source} holds the key immediately followed by the value. */
     void put(final DirectBuffer source, final int offset) {
-        // The first bytes of a key are random already.
+        // A key's first eight bytes are already a hash, so use them directly.
         int place = (int) source.getLong(offset) & index.length - 1;
         while (index[place] != 0) {
             final int entry = (index[place] - 1) * entryBytes;
@@ -71,18 +67,18 @@ final class KeyValueState {
         return true;
     }
 
-    /** Keys in it. */
+    /** Returns the number of keys. */
     int count() {
         return count;
     }
 
-    /** The entries as of now, for another thread to write while puts go on. One image at a time. */
+    /** Returns a snapshot of the current entries, which another thread can write while puts continue. Only one snapshot may be in use at a time. */
     FrozenEntries freeze() {
         frozen = new FrozenEntries(bytes(), entryBytes);
         return frozen;
     }
 
-    /** All entries, for a snapshot: a view, valid until the next put. */
+    /** Returns a view of all entries, which is valid until the next put. */
     ByteBuffer bytes() {
         return memory.duplicate().clear().limit(count * entryBytes);
     }

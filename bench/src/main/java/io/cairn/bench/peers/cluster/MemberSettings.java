@@ -11,15 +11,15 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * What members of every product are told.
+ * The settings that the members of every product share.
  *
- * @param directory           gets a directory for each member.
- * @param isForced            whether a majority has forced a command before it is answered.
- * @param keys                that may be in the state.
- * @param inFlightMax         commands that the client may leave unanswered.
+ * @param directory parent of the members' data directories.
+ * @param isForced true if a majority must fsync a command before it is acknowledged.
+ * @param keys the maximum number of keys in the state.
+ * @param inFlightMax the maximum number of commands that the client has in flight.
  */
 record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, int valueBytes, int inFlightMax) {
-    /** Members of every cluster here. */
+    /** Number of members in every benchmarked cluster. */
     static final int COUNT = 3;
 
     static MemberSettings of(final Turn turn) {
@@ -28,12 +28,12 @@ record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, 
             turn.directory(), turn.isForced(), plan.keys(), plan.keyBytes(), plan.valueBytes(), ClusterPeer.IN_FLIGHT_MAX);
     }
 
-    /** The bytes of commands. */
+    /** Creates a generator for the keys and values of commands. */
     KeyBytes bytes() {
         return new KeyBytes(keyBytes, valueBytes);
     }
 
-    /** What Cairn is told beside its profile: nobody else here writes a snapshot without being asked. */
+    /** Returns Cairn's settings. Automatic snapshots are disabled, because the other products here take snapshots only on request. */
     EngineSettings cairn() {
         return new EngineSettings(null, isForced ? Durability.GROUP : Durability.OS, null, Map.of(
             ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES.name(), "0",
@@ -43,12 +43,11 @@ record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, 
             ConfigKeys.SNAPSHOT_TRIGGER_IDLE.name(), "0"));
     }
 
-    /** Where a member has its data. */
     Path memberDirectory(final int id) {
         return directory.resolve("member-" + id);
     }
 
-    /** An empty state. */
+    /** Creates an empty state for a SOFAJRaft member. */
     KeyValueState newState() {
         return new KeyValueState(keys, keyBytes, valueBytes);
     }

@@ -5,36 +5,39 @@ import io.cairn.bench.load.Target;
 import java.util.function.BooleanSupplier;
 
 /**
- * Three members that run on threads of their own, with a leader, and a client of theirs on the thread that makes the load. One thread.
+ * A running three-member cluster of any product, with an elected leader and a client. Members run on their own threads, and the client runs on the
+ * generator thread. Not thread-safe.
  */
 interface Members extends AutoCloseable {
-    /** Driven by the thread that launched the members. */
+    /** Returns the client as a load target. Only the thread that launched the members may drive it. */
     Target target();
 
     /**
-     * Has every member write a snapshot of its whole state, all at the same time.
+     * Starts a full snapshot on all members at the same time.
      *
-     * @return whether all of them are written; throws where one failed.
+     * @return a check that is true once all snapshots are written, and that throws if one has failed.
      */
     BooleanSupplier takeSnapshots();
 
-    /** Whether they run in JVMs that were started for them, and have compiled nothing yet. */
+    /** Returns true if the members run in newly started JVMs, which still need a JIT warm-up. */
     default boolean isNewJvm() {
         return false;
     }
 
-    /** Members in processes of their own: whether they are to leave the cores to others. */
+    /** Tells member processes to minimize their CPU use while another product is measured (true), or to return to normal (false). */
     default void resting(final boolean isResting) {
     }
 
-    /** Keeps the client connected to resting members. Called many times a second by another thread, which then owns the client. */
+    /**
+     * Keeps the client connected while the members rest. Called many times per second by a background thread, which owns the client during that time.
+     */
     default void keepAlive() {
     }
 
-    /** Why the last command that failed did, in words; empty where none has. */
+    /** Returns the reason for the last failed command, or an empty string if none has failed. */
     String lastFailure();
 
-    /** Ends every thread, and waits for them. */
+    /** Stops the members and the client, and waits for their threads to end. */
     @Override
     void close();
 }

@@ -14,14 +14,14 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Cairn's key-value state machine without the engine, so that Aeron Cluster does the same work for a command. Owned by the thread that applies.
+ * Hosts Cairn's key-value state machine without the engine, so that Aeron Cluster does the same work per command as Cairn. Owned by the apply thread.
  */
 final class OrderedState implements AutoCloseable {
     private static final int PAGE_BYTES = 4_096;
     private static final int PAGES_MAX = 1 << 24;
     private static final int REPLY_BYTES = 256;
 
-    /** With huge pages, as Cairn has by default. */
+    /** Uses huge pages, as Cairn does by default. */
     private final PageArena arena = new PageArena(new AnonymousExtentSource(true), PAGE_BYTES, PageArena.EXTENT_PAGES_DEFAULT, PAGES_MAX);
     private final Tables tables = new Tables(arena);
     private final KeyValueStateMachine machine = new KeyValueStateMachine();
@@ -34,7 +34,7 @@ final class OrderedState implements AutoCloseable {
         machine.open(new StateMachineContext().tables(tables).conclude());
     }
 
-    /** Applies a command of {@link io.cairn.fsm.KeyValueCommands}; throws if it is refused. */
+    /** Applies a command encoded by {@link io.cairn.fsm.KeyValueCommands}, and throws if the state machine rejects it. */
     void apply(final long timestampMs, final DirectBuffer command, final int offset, final int length) {
         machine.apply(entry.wrap(++index, 1, timestampMs, command, offset, length), reply.wrap(replyBytes, 0, REPLY_BYTES));
         if (reply.status() != ApplyStatus.OK) {
@@ -42,7 +42,7 @@ final class OrderedState implements AutoCloseable {
         }
     }
 
-    /** Over all keys and values. */
+    /** Returns a cursor over all keys and values. */
     BTreeCursor cursor() {
         return tables.table(KeyValueStateMachine.DEFAULT_TABLE_NAME).cursor();
     }

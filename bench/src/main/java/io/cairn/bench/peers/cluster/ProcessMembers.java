@@ -10,9 +10,7 @@ import org.agrona.CloseHelper;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/**
- * Cairn with three members in processes of their own, as an operator starts them: {@code cairn node}. One thread.
- */
+/** A three-member Cairn cluster of {@code cairn node} processes, started as an operator would start them. Not thread-safe. */
 final class ProcessMembers implements Members {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 

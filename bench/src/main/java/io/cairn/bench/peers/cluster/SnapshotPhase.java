@@ -19,18 +19,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Puts at a part of the plan's rate while every member writes a snapshot of its whole state, on members of its own: their state has the plan's
- * size, in values that are longer than elsewhere, so that it is there soon. Owned by the thread that makes the load.
+ * Measures put latency, at a fraction of the plan's rate, while every member writes a full snapshot. It starts its own members and fills them to the
+ * plan's snapshot size, using large values so that loading is quick. Owned by the generator thread.
  */
 final class SnapshotPhase {
-    /** Name of the series. */
+    /** The name of this phase's series in the report. */
     static final String NAME = "longest put during snapshots";
     private static final int VALUE_BYTES = 1_000;
     private static final OperationMix PUTS = OperationMix.only(LoadOperation.PUT);
-    /** For each of them begun, members have a minute to take the puts, and another one to write the snapshot. */
+    /** Scales the timeouts: the load and the snapshot each get one minute per this many bytes of state, rounded up. */
     private static final long BYTES_PER_MINUTE = 256L << 20;
 
-    /** The plan's rate is meant for short values: more than members on a few cores can take would measure how far they fall behind. */
+    /**
+     * Divisor of the plan's rate, which is meant for small values. With large values the full rate would overload the members, and the phase would
+     * measure their backlog.
+     */
     private static final int RATE_SHARE = 5;
 
     private final PeersPlan plan;
@@ -50,11 +53,7 @@ final class SnapshotPhase {
         patienceNs = TimeUnit.MINUTES.toNanos(1 + (stateBytes - 1) / BYTES_PER_MINUTE);
     }
 
-    /**
-     * Launches members, fills them, and measures.
-     *
-     * @return what was seen; throws where a put failed or not every member wrote its snapshot.
-     */
+    /** Starts the members, loads them, and returns the put latencies during the snapshot. Throws if a put or a snapshot fails or times out. */
     Result measure(final Function<MemberSettings, Members> launcher) {
         SnapshotRoom.of(settings.directory()).check(stateBytes);
         try (Members members = launcher.apply(settings)) {
@@ -85,7 +84,7 @@ final class SnapshotPhase {
             SnapshotPause.fields(stateBytes, watch.durationNs(), jitter.histogram().getMaxValue()));
     }
 
-    /** Every key once. */
+    /** Puts every key once. */
     private void fill(final LoadSession session) {
         final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, settings.keys(), plan.seed());
         final PhaseOutcome outcome = session.closed(PUTS, keys, ClusterPeer.MANY, patienceNs, settings.keys());

@@ -12,13 +12,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What three members need on one machine while they write snapshots of their states, whatever the product: each state twice in memory (a copy, or
- * pages that change meanwhile), and three times on disk (the log that made it, the snapshot, and what is kept ready).
+ * Checks that this machine has the resources for three members to snapshot their states. For any product, each state may be needed twice in memory (a
+ * copy, or copy-on-write pages) and three times on disk (log, snapshot and preallocated files).
  *
- * @param memoryBytes that are free.
- * @param directBytes that this process may have outside of the Java heap.
- * @param diskBytes   that are free.
- * @param isInMemory  whether the disk is memory as well.
+ * @param memoryBytes the available memory.
+ * @param directBytes this JVM's limit for direct memory.
+ * @param diskBytes the available disk space.
+ * @param isInMemory true if the data directory is on tmpfs, so that files also use memory.
  */
 record SnapshotRoom(long memoryBytes, long directBytes, long diskBytes, boolean isInMemory) {
     private static final long MORE_BYTES = 1L << 30;
@@ -43,18 +43,14 @@ record SnapshotRoom(long memoryBytes, long directBytes, long diskBytes, boolean 
             .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10).findFirst().orElse(Long.MAX_VALUE);
     }
 
-    /** As much as the heap unless the JVM was told otherwise. */
+    /** Returns the JVM's direct memory limit, which defaults to the maximum heap size. */
     private static long directBytesMax() {
         final long told = Long.parseLong(
             ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class).getVMOption("MaxDirectMemorySize").getValue());
         return told == 0 ? Runtime.getRuntime().maxMemory() : told;
     }
 
-    /**
-     * Throws where a state has no room.
-     *
-     * @param stateBytes of each member.
-     */
+    /** Throws if there is not enough disk, memory or direct memory for a state of {@code stateBytes} per member. */
     void check(final long stateBytes) {
         final long copies = COPIES * MemberSettings.COUNT * stateBytes;
         final long files = FILES * MemberSettings.COUNT * stateBytes + MORE_BYTES;

@@ -3,7 +3,8 @@ package io.cairn.bench.peers.cluster;
 import java.util.function.BooleanSupplier;
 
 /**
- * Has members write a snapshot as soon as the load runs, and looks when the last one has. Asked by the generator's thread between duty cycles.
+ * Requests a snapshot on all members when first polled, and then detects when the last one has finished. Polled by the generator thread between duty
+ * cycles.
  */
 final class SnapshotWatch implements BooleanSupplier {
     private final Members members;
@@ -16,7 +17,7 @@ final class SnapshotWatch implements BooleanSupplier {
         this.members = members;
     }
 
-    /** Whether a member is still to write its snapshot; throws where one failed. */
+    /** Returns true while any member is still writing its snapshot. Throws if a snapshot has failed. */
     @Override
     public boolean getAsBoolean() {
         if (written == null) {
@@ -34,7 +35,7 @@ final class SnapshotWatch implements BooleanSupplier {
         return isWritten;
     }
 
-    /** From the request to the last member's snapshot, in nanoseconds. */
+    /** Returns the time from the request until the last member finished its snapshot. */
     long durationNs() {
         return durationNs;
     }

@@ -5,9 +5,7 @@ import org.agrona.concurrent.IdleStrategy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * Yields like Agrona's {@code YieldingIdleStrategy}, but sleeps while another product is measured. Any thread.
- */
+/** Yields like Agrona's {@code YieldingIdleStrategy}, but sleeps while another product is measured. Thread-safe. */
 final class YieldUnlessResting implements IdleStrategy {
     private static final long SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -35,6 +33,6 @@ final class YieldUnlessResting implements IdleStrategy {
 
     @Override
     public void reset() {
-        // It has no state between calls.
+        // There is no backoff state to reset.
     }
 }

@@ -1,2 +1,2 @@
-/** Clusters of three members measured beside each other: Cairn, Aeron Cluster, SOFAJRaft. */
+/** Compares three-member clusters of Cairn, Aeron Cluster and SOFAJRaft. */
 package io.cairn.bench.peers.cluster;
