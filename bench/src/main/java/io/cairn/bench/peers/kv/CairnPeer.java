@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Cairn as it is when nobody sets anything but the durability: the engine on threads of its own, asked through its allocation-free client. One
- * thread.
+ * Cairn in the key-value suite: an embedded engine with default settings except for durability, called through the allocation-free client. Not
+ * thread-safe.
  */
 final class CairnPeer implements Peer {
     private static final int LOAD_WINDOW = 1_024;
@@ -129,7 +129,7 @@ final class CairnPeer implements Peer {
         return isThere;
     }
 
-    /** What scans have read: held, so that no compiler can leave them out. */
+    /** Returns a sum over the scanned rows, which is kept so that the JIT cannot eliminate the scans. */
     long mixed() {
         return mixed;
     }

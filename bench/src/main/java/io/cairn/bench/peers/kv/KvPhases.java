@@ -8,21 +8,19 @@ import io.cairn.bench.report.Result;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * What is asked of every key-value store, in this order.
- */
+/** The sequence of phases that every store in the key-value suite runs. */
 final class KvPhases {
-    /** Entries that a scan reads. */
+    /** Number of entries that one scan reads. */
     static final int SCAN_ROWS = 50;
 
     private KvPhases() {
     }
 
     /**
-     * Runs the phases of one turn. Reads are the same whatever is forced, so they are measured once.
+     * Runs the phases of one turn. Reads do not depend on durability, so they are measured only in turns without fsync.
      *
-     * @param single  puts one key with each operation.
-     * @param batches puts a batch with each operation.
+     * @param single a session in which each put writes one key.
+     * @param batches a session in which each put writes a batch.
      */
     static List<Result> measure(final Turn turn, final LoadSession single, final LoadSession batches) {
         final List<Result> results = new ArrayList<>();
@@ -37,7 +35,7 @@ final class KvPhases {
         return results;
     }
 
-    /** Reads from a state that was pinned before, on the caller's thread with everybody. */
+    /** Measures gets and scans on a previously pinned snapshot. Every product runs them on the calling thread. */
     static List<Result> measureView(final Turn turn, final LoadSession view) {
         return List.of(
             turn.closed(view, "get from a pinned view", LoadOperation.GET, 1),

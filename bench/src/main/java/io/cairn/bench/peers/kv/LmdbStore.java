@@ -14,9 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 
-/**
- * LMDB through lmdbjava and Agrona's buffers. Reads renew one transaction instead of beginning a new one each.
- */
+/** LMDB through lmdbjava with Agrona buffers. Reads renew a single transaction instead of creating one each time. */
 final class LmdbStore implements Store {
     private final int valueBytes;
     private final long stateBytes;

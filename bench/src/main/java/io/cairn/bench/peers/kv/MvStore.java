@@ -11,8 +11,8 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 
 /**
- * H2's MVStore. Its habit is to write behind, once a second; here each operation is committed, since what is acknowledged has to survive the
- * process as with everybody else. A forced one is committed and synced.
+ * H2's MVStore. By default it commits in the background once per second. Here every operation is committed, so that an acknowledged write survives a
+ * process crash as in the other stores. In turns with fsync, every commit is also synced.
  */
 final class MvStore implements Store {
     private static final int CACHE_MIB = 512;
@@ -21,7 +21,7 @@ final class MvStore implements Store {
     private boolean isForced;
     private MVStore store;
     private MVMap<byte[], byte[]> map;
-    /** What reads look at: the map, or a version of it. */
+    /** The map that reads use: the live map, or a pinned version of it. */
     private MVMap<byte[], byte[]> readable;
 
     MvStore(final int valueBytes) {
@@ -61,7 +61,7 @@ final class MvStore implements Store {
 
     @Override
     public void begin() {
-        // Changes since the last commit are the batch.
+        // Nothing to do: a batch consists of all changes since the last commit.
     }
 
     @Override

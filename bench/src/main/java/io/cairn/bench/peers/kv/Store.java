@@ -4,18 +4,17 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * A key-value store whose calls return when the operation is done. Keys and values are direct buffers from position to limit, read before the call
- * returns; their positions may change. One thread.
+ * A key-value store with a blocking API. Keys and values are the bytes from position to limit of direct buffers. A call consumes them before it
+ * returns and may change their positions. Not thread-safe.
  */
 interface Store {
-    /** Returned by {@link #get} where there is no value, or one of another length. */
+    /** Returned by {@link #get} if the key is absent or its value has the wrong length. */
     long MISSING = -1;
 
     /**
-     * Opens or creates it; everything it has to say about itself is in {@link #configuration}.
+     * Opens or creates the store with the settings that {@link #configuration} describes.
      *
-     * @param isForced  whether {@link #put} and {@link #commit} return only when a loss of power takes nothing back.
-     * @throws Exception if it cannot be opened.
+     * @param isForced true if {@link #put} and {@link #commit} must fsync before they return.
      */
     void open(Path directory, boolean isForced) throws Exception;
 
@@ -23,41 +22,37 @@ interface Store {
     default void prepare() throws Exception {
     }
 
-    /** Version and settings, on one line. */
+    /** Returns the product's version and settings on one line. */
     String configuration();
 
-    /** Stores a value, by itself. */
+    /** Writes one key outside any batch. */
     void put(ByteBuffer key, ByteBuffer value) throws Exception;
 
     /** Begins an atomic batch. */
     void begin() throws Exception;
 
-    /** Adds to the batch. */
+    /** Adds a put to the current batch. */
     void add(ByteBuffer key, ByteBuffer value) throws Exception;
 
-    /** Makes the batch take effect. */
+    /** Commits the current batch. */
     void commit() throws Exception;
 
-    /**
-     * Reads a value.
-     *
-     * @return its first eight bytes, little endian, or {@link #MISSING}.
-     */
+    /** Returns the first eight bytes of the key's value as a little-endian long, or {@link #MISSING}. */
     long get(ByteBuffer key) throws Exception;
 
     /**
-     * Reads keys and values in order.
+     * Reads up to {@code rowsMax} entries in key order, starting at {@code from}.
      *
-     * @return a mix of what was read, so that nothing is left out; {@link #MISSING} where there was none.
+     * @return a sum over the entries, which prevents dead-code elimination, or {@link #MISSING} if there were none.
      */
     long scan(ByteBuffer from, int rowsMax) throws Exception;
 
-    /** From here on reads see the state as of now, whatever is written. */
+    /** Pins a snapshot of the current state. Reads use that snapshot until {@link #release}. */
     void pin() throws Exception;
 
-    /** From here on reads see the newest state again. */
+    /** Releases the pinned snapshot, so that reads see the latest state again. */
     void release() throws Exception;
 
-    /** Closes what is open, a pinned state too. */
+    /** Closes the store, releasing any pinned snapshot. */
     void close() throws Exception;
 }

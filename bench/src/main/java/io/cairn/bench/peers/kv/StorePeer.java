@@ -14,9 +14,7 @@ import org.agrona.DirectBuffer;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/**
- * A {@link Store} as a peer: loads it once, and checks every answer. One thread.
- */
+/** Adapts a {@link Store} to {@link Peer}. Loads the store once and validates every read. Not thread-safe. */
 final class StorePeer implements Peer {
     private static final int LOAD_BATCH = 1_000;
     private static final int STRIDE = 7_919;
@@ -65,7 +63,7 @@ final class StorePeer implements Peer {
             Footprint.note(turn, before);
         }
         store.prepare();
-        // Cairn has its state in memory when it is open; caches of the others are filled by reading everything once.
+        // Warm the store's caches with a full scan, because Cairn has its state in memory after opening.
         mixed += store.scan(ByteBuffer.allocateDirect(plan.keyBytes()), plan.keys());
     }
 
@@ -131,7 +129,7 @@ final class StorePeer implements Peer {
         return to;
     }
 
-    /** What scans have read: held, so that no compiler can leave them out. */
+    /** Returns a sum over the scanned rows, which is kept so that the JIT cannot eliminate the scans. */
     long mixed() {
         return mixed;
     }

@@ -1,2 +1,2 @@
-/** Embedded key-value stores measured beside Cairn. */
+/** Compares Cairn with other embedded key-value stores on a single thread. */
 package io.cairn.bench.peers.kv;
