@@ -17,8 +17,8 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Aeron Archive recording a publication over shared memory. A record is appended when the recording's position has passed it. Driver, archive and
- * client are run by the thread that publishes: on few cores nothing is faster than having nobody to wake.
+ * Aeron Archive as a log, recording an IPC publication. An append is complete when the recording position has passed the record. The publishing
+ * thread also runs the driver, archive and client, which is fastest on few cores because no thread has to be woken.
  */
 final class ArchiveLog implements RecordLog {
     private static final String CHANNEL = "aeron:ipc?term-length=16m";
@@ -76,7 +76,7 @@ final class ArchiveLog implements RecordLog {
         } while (recordedCounter == CountersReader.NULL_COUNTER_ID);
     }
 
-    /** One duty cycle of everybody. */
+    /** Runs one duty cycle of the client conductor, the archive and the media driver. Throws if the deadline has passed. */
     private void turn(final long deadlineNs) {
         client.context().aeron().conductorAgentInvoker().invoke();
         invoker.invoke();

@@ -14,8 +14,8 @@ import org.agrona.DirectBuffer;
 import java.nio.file.Path;
 
 /**
- * Cairn's write-ahead log without an engine. Segments are prepared before the clock starts, as the engine's allocator does ahead of need; unforced
- * and forced it writes in the ways that the engine chooses for {@code os} and {@code group}.
+ * Cairn's write-ahead log without the engine. Segments are preallocated before timing starts, as the engine's allocator would do. It uses the same
+ * write and sync methods as the engine does for {@code os} and {@code group} durability.
  */
 final class CairnLog implements RecordLog {
     private static final int SEGMENT_BYTES = 64 << 20;
@@ -28,7 +28,7 @@ final class CairnLog implements RecordLog {
     private long index;
 
     CairnLog(final PeersPlan plan) {
-        // Warm-up and measurement, one in flight, at a rate and as fast as it goes.
+        // Size the log for the warm-ups and measurements of all three phases: closed loop, open loop and throughput.
         final long records = 4 * plan.operationsMax();
         final long recordBytes = BitUtil.align(RecordDescriptor.HEADER_LENGTH + plan.recordBytes(), Long.BYTES);
         segments = (int) (records * recordBytes / SEGMENT_BYTES) + 2;

@@ -11,9 +11,7 @@ import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
 
-/**
- * Chronicle Queue: records are stored into a mapped file, and synced where they are to be forced. One thread.
- */
+/** Chronicle Queue as a log. Records are written to a memory-mapped file, and each is synced in turns with fsync. Not thread-safe. */
 final class ChronicleLog implements RecordLog {
     private final int recordBytes;
     private ChronicleQueue queue;

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Cairn's whole engine where others only append: a put of as many bytes, through the client's ring to the engine's threads, logged, applied and
- * answered. A few thousand keys are written over and over, so that the tree stays small and the log is what is measured. One thread.
+ * Cairn's full engine in the log suite. Each append is a put of the same size, which passes through the client's ring and is logged, applied and
+ * acknowledged. A few thousand keys are overwritten repeatedly, so the tree stays small and the log dominates the cost. Not thread-safe.
  */
 final class EnginePeer implements Peer {
     private static final int KEY_BYTES = 8;
@@ -68,7 +68,7 @@ final class EnginePeer implements Peer {
         }
     }
 
-    /** Whatever key is drawn, one of a few is put. */
+    /** Maps every key number into a small key range. */
     private record FewKeys(Target target) implements Target {
         @Override
         public int submit(final int operation, final int key, final int slot) {
@@ -81,7 +81,7 @@ final class EnginePeer implements Peer {
         }
     }
 
-    /** Keeps a window of puts in flight from one burst to the next. */
+    /** Sends puts for the throughput phase, keeping a window of them in flight across bursts. */
     private static final class Stream implements Turn.Burst, Target.Completions {
         private static final long ANSWER_TIMEOUT_NS = 60_000_000_000L;
 

@@ -11,8 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * The log that one writes by hand: length, checksum and record, one positional write for each record or group, {@code fdatasync} where it is to be
- * forced. Its beginning is written ahead with zeros, so that a force writes data and no metadata.
+ * A minimal hand-written log. Each record is prefixed with its length and checksum, and each record or group takes one positional write, followed by
+ * {@code fdatasync} in turns with fsync. The start of the file is prefilled with zeros, so that an fsync has no metadata to write.
  */
 final class FileLog implements RecordLog {
     private static final int HEADER_BYTES = 8;

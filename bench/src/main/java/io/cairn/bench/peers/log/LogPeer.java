@@ -13,9 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A {@link RecordLog} as a peer. One thread.
- */
+/** Adapts a {@link RecordLog} to {@link Peer}. Not thread-safe. */
 final class LogPeer implements Peer {
     private final String name;
     private final boolean isCairn;
@@ -74,7 +72,7 @@ final class LogPeer implements Peer {
         return record;
     }
 
-    /** Groups of as many records as a batch has. */
+    /** Appends records for the throughput phase, in groups of the plan's batch size. */
     private final class Groups implements Turn.Burst {
         @Override
         public void run(final int operations) throws Exception {

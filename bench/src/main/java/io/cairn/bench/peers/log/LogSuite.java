@@ -7,10 +7,11 @@ import io.cairn.bench.peers.Suite;
 import java.util.List;
 
 /**
- * Logs on one machine: Cairn's, and a whole engine behind it, Chronicle Queue, Aeron Archive, RocksDB used as a log, and a plain file.
+ * Compares logs on one machine: Cairn's write-ahead log, Cairn's full engine, Chronicle Queue, Aeron Archive, RocksDB used as a log, and a plain
+ * file.
  */
 public final class LogSuite implements Suite {
-    /** Name of every series. */
+    /** The operation name of every series in this suite. */
     static final String APPEND = "append";
 
     @Override

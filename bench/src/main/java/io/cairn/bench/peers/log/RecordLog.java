@@ -5,31 +5,30 @@ import org.agrona.DirectBuffer;
 import java.nio.file.Path;
 
 /**
- * A log that takes one record after the other. Records are whole buffers outside the heap, and are read before a call returns. One thread.
+ * An append-only log under test. A record is the entire content of an off-heap buffer, which is consumed before the call returns. Not thread-safe.
  */
 interface RecordLog {
-    /** Version and settings, on one line. */
+    /** Returns the product's version and settings on one line. */
     String configuration();
 
     /**
-     * Creates it.
+     * Creates a new log.
      *
-     * @param directory of its own, empty.
-     * @param isForced  whether {@link #append} returns only when a loss of power does not take the record.
-     * @throws Exception if it cannot be created.
+     * @param directory an empty directory for the log's exclusive use.
+     * @param isForced true if {@link #append} must fsync before it returns.
      */
     void open(Path directory, boolean isForced) throws Exception;
 
-    /** Appends a record; it survives the process, or whatever {@link #open} asked for, when this returns. */
+    /** Appends one record. On return it survives a process crash, and also a power loss if the log was opened with fsync. */
     void append(DirectBuffer record) throws Exception;
 
-    /** Appends the record many times in the way that is fastest here; nothing is forced. */
+    /** Appends the record {@code records} times by the product's fastest method, without fsync. */
     void appendGroup(DirectBuffer record, int records) throws Exception;
 
-    /** Waits until all that was appended in groups is where {@link #append} would have it. */
+    /** Waits until all records from {@link #appendGroup} are as durable as those from {@link #append}. */
     default void drain() throws Exception {
     }
 
-    /** Closes what is open. */
+    /** Closes the log, if it is open. */
     void close() throws Exception;
 }

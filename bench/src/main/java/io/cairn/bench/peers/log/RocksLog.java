@@ -13,9 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/**
- * RocksDB as a log, the way Raft libraries use it: the index in eight bytes is the key, the record the value.
- */
+/** RocksDB used as a log, as Raft libraries use it: the key is the eight-byte index and the value is the record. */
 final class RocksLog implements RecordLog {
     private final ByteBuffer key = ByteBuffer.allocateDirect(Long.BYTES);
     private long index;

@@ -1,2 +1,2 @@
-/** Logs measured beside Cairn's. */
+/** Compares Cairn's write-ahead log with other append-only logs. */
 package io.cairn.bench.peers.log;
