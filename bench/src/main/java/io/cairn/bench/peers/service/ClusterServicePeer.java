@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The service workload against three member processes with fsync, through one client that all threads share. The first turn starts and loads the
- * cluster and warms it up with the two mixes; between turns it is idle.
+ * Runs the service workload with fsync against three member processes, through one client that all threads share. The first turn starts and loads the
+ * cluster and warms it up with both read/write mixes. The cluster stays up, idle, between turns.
  */
 public final class ClusterServicePeer implements Peer {
     private final String name;
@@ -28,11 +28,7 @@ public final class ClusterServicePeer implements Peer {
         this.store = store;
     }
 
-    /**
-     * Who takes part.
-     *
-     * @return Cairn, and etcd if it is on the PATH.
-     */
+    /** Returns the peers to compare: Cairn, and etcd if it is on the PATH. */
     public static List<Peer> all() {
         final Peer cairn = new ClusterServicePeer("cairn-store", new SharedCairnCluster());
         return EtcdProcesses.find().map(etcd -> List.of(cairn, new ClusterServicePeer("etcd", new SharedEtcd(etcd)))).orElse(List.of(cairn));

@@ -18,9 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Three etcd members on the loopback, with default settings. One thread.
- */
+/** Three etcd member processes on the loopback interface, with default settings. Not thread-safe. */
 final class EtcdProcesses implements AutoCloseable {
     private static final int MEMBERS = 3;
     private static final long END_SECONDS = 60;
@@ -29,7 +27,7 @@ final class EtcdProcesses implements AutoCloseable {
     private final List<String> urls;
     private final Path directory;
 
-    /** Starts the members, and does not wait for them. */
+    /** Starts the members without waiting for them to become ready. */
     EtcdProcesses(final Path program, final Path directory) throws IOException {
         this.directory = directory;
         urls = freeUrls();
@@ -43,7 +41,7 @@ final class EtcdProcesses implements AutoCloseable {
         }
     }
 
-    /** The program {@code etcd}, if it is on the PATH. */
+    /** Returns the path of the {@code etcd} executable, if it is on the PATH. */
     static Optional<Path> find() {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
             .filter(entry -> !entry.isEmpty())
@@ -52,7 +50,7 @@ final class EtcdProcesses implements AutoCloseable {
             .findFirst();
     }
 
-    /** Such as {@code 3.4.16}. */
+    /** Returns etcd's version, such as {@code 3.4.16}. */
     static String version(final Path program) {
         try (BufferedReader lines = command(program, "--version").start().inputReader()) {
             final String first = Objects.toString(lines.readLine(), "(unknown version)");
@@ -62,7 +60,7 @@ final class EtcdProcesses implements AutoCloseable {
         }
     }
 
-    /** etcd takes settings from its environment too. */
+    /** Builds an etcd command without the {@code ETCD_*} environment variables, which would override the default settings. */
     private static ProcessBuilder command(final Path program, final String... arguments) {
         final ProcessBuilder builder = new ProcessBuilder(program.toString()).redirectErrorStream(true);
         builder.command().addAll(List.of(arguments));
@@ -70,7 +68,7 @@ final class EtcdProcesses implements AutoCloseable {
         return builder;
     }
 
-    /** One for the clients of each member, then one for the peers of each. */
+    /** Returns URLs on free ports: first each member's client URL, then each member's peer URL. */
     private static List<String> freeUrls() throws IOException {
         final List<ServerSocket> sockets = new ArrayList<>();
         try {
@@ -99,7 +97,7 @@ final class EtcdProcesses implements AutoCloseable {
         return urls.subList(0, MEMBERS);
     }
 
-    /** Throws with the last message of a member that has ended. */
+    /** Throws if a member has exited, quoting the last line of its log. */
     void requireAlive() throws IOException {
         for (int id = 0; id < MEMBERS; id++) {
             if (!processes.get(id).isAlive()) {

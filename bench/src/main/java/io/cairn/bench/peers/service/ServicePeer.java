@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * One product under the service workload. Each turn loads a new store, so that runs are independent and restart time, memory and disk are measured
- * after the same writes for every product. One turn covers both durabilities, to load only once.
+ * Runs the service workload on one product. Each turn loads a new store, so that runs are independent, and restart time, memory and disk are measured
+ * after the same writes for every product. One turn covers both durabilities, so the store is loaded only once per turn.
  */
 final class ServicePeer implements Peer {
     private static final int WARM_UP_KEYS_MAX = 20_000;
@@ -58,12 +58,12 @@ final class ServicePeer implements Peer {
         return !isForced;
     }
 
-    /** The warm-up round only compiles code, so it needs few keys. */
+    /** Returns the number of keys for a turn. The warm-up round only triggers JIT compilation, so it needs few keys. */
     static int keys(final Turn turn) {
         return turn.isWarmUp() ? Math.min(WARM_UP_KEYS_MAX, turn.plan().keys()) : turn.plan().keys();
     }
 
-    /** All rows have the same keys and values. */
+    /** Returns the workload that defines the data set. Any row will do, because all rows have the same keys and values. */
     private Workload data(final Turn turn) {
         return suite.workloads().get(0).with("keys", keys(turn));
     }
@@ -106,7 +106,7 @@ final class ServicePeer implements Peer {
         return results;
     }
 
-    /** Times opening up to the first answer, and takes the sizes once every value has been read. */
+    /** Measures the time from opening the store to its first get. Memory and disk use are measured after every value has been read. */
     private Result restart(final Turn turn, final boolean isSynced) throws Exception {
         final long memoryBefore = Footprint.memoryBytes();
         final ServiceData data = new ServiceData(0, false);

@@ -22,18 +22,18 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * The service workload: many threads share one embedded store through its blocking API, with text keys and values of mixed lengths. Each row
- * is a built-in workload file.
+ * The service suite: many threads share one embedded store through its blocking API, with text keys and values of mixed lengths. Each row is a
+ * built-in workload file.
  *
- * @param selectedRows  some of {@link #rows}; empty for all.
- * @param threads       numbers of threads for every row; empty for each row's own.
- * @param distribution  how keys are drawn.
- * @param cairnSettings what differs from Cairn's defaults, by key.
+ * @param selectedRows the {@link #rows} to run, or an empty list for all.
+ * @param threads the thread counts to use for every row, or an empty list for each row's own.
+ * @param distribution the key access distribution.
+ * @param cairnSettings overrides of Cairn's default configuration.
  */
 public record ServiceSuite(
     List<String> selectedRows, List<Integer> threads, KeyChooser.Distribution distribution, Map<String, String> cairnSettings) implements Suite {
 
-    /** The name in {@code --suite}. */
+    /** The value of {@code --suite} that selects this suite. */
     public static final String NAME = "service";
 
     @Override
@@ -56,7 +56,7 @@ public record ServiceSuite(
             .map(row -> WorkloadFile.builtIn(row).with("distribution", distribution)).toList();
     }
 
-    /** Runs one row: one result for the reads and one for the puts, if it has them. */
+    /** Runs one row of the suite and returns one result for each of its operation types. */
     static List<Result> measure(final SharedStore store, final Workload row, final int threads, final SplittableRandom seeds)
         throws InterruptedException {
         final Map<String, Object> fields = new LinkedHashMap<>();
@@ -65,7 +65,7 @@ public record ServiceSuite(
         return WorkloadRunner.run(store, row, threads, seeds).byOperation(describe(row, threads), fields);
     }
 
-    /** The conditions in words, which tell the series of one operation apart. */
+    /** Describes a row's threads, put share and durability. The text distinguishes series of the same operation in reports. */
     private static String describe(final Workload row, final int threads) {
         final String callers = threads + (row.writers() > 0 ? " reader" : " thread") + (threads == 1 ? "" : "s");
         final String durability = row.isSynced() ? " with fsync" : " without fsync";

@@ -13,9 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Three {@code cairn node} processes, and one store of a {@link CairnClient} that all threads share.
- */
+/** Three {@code cairn node} processes, accessed by all threads through one shared store of a {@link CairnClient}. */
 final class SharedCairnCluster implements SharedStore {
     private static final int MEMBERS = 3;
     private static final long READY_NS = TimeUnit.SECONDS.toNanos(60);

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Three etcd processes, and one jetcd client that all threads share. It is connected to the leader, so that no request is forwarded.
+ * Three etcd processes, accessed by all threads through one shared jetcd client. The client connects to the leader, so that no request is forwarded.
  */
 final class SharedEtcd implements SharedStore {
     /** etcd's default for {@code --max-txn-ops}. */
@@ -104,7 +104,7 @@ final class SharedEtcd implements SharedStore {
             kv.put(ByteSequence.from(key), ByteSequence.from(value)).get();
         }
 
-        /** Atomic only up to etcd's limit for a transaction, which is enough for loading. */
+        /** Writes the rows in transactions of at most {@code --max-txn-ops} each. A larger batch is not atomic, which is acceptable for loading. */
         @Override
         public void putAll(final List<Row> rows) throws Exception {
             for (int first = 0; first < rows.size(); first += BATCH_ROWS_MAX) {
@@ -114,7 +114,7 @@ final class SharedEtcd implements SharedStore {
             }
         }
 
-        /** Atomic only up to the same limit. */
+        /** Deletes the keys in transactions of at most {@code --max-txn-ops} each, so a larger batch is not atomic. */
         @Override
         public void deleteAll(final List<byte[]> keys) throws Exception {
             for (int first = 0; first < keys.size(); first += BATCH_ROWS_MAX) {

@@ -63,7 +63,7 @@ final class SharedLmdb implements SharedStore {
         return bytes;
     }
 
-    /** LMDB takes its arguments from native memory. */
+    /** Copies a key or value to native memory, which LMDB requires for its arguments. */
     private static final class NativeArgument {
         private final UnsafeBuffer memory;
         private final UnsafeBuffer view = new UnsafeBuffer(0, 0);

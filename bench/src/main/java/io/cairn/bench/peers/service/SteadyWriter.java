@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A thread that overwrites uniformly chosen keys at a fixed rate, and ends the process if a put fails. It writes the counts and the histogram; the
- * thread that started it may read the counts at any time, and the histogram after {@link #stop}.
+ * A thread that overwrites uniformly random keys at a fixed rate, and halts the process if a put fails. It is the only writer of the counters and the
+ * histogram. The thread that started it may read the counters at any time, and the histogram after {@link #stop}.
  */
 final class SteadyWriter {
     private static final long STOP_TIMEOUT_MINUTES = 10;
@@ -43,8 +43,8 @@ final class SteadyWriter {
     }
 
     /**
-     * A latency is the time of the call plus the wait behind earlier calls, as if each had begun when it was due. So a stall is charged to every put
-     * that was due during it, but the lateness of this thread's timer to none.
+     * The write loop. A put's latency is its own duration plus the time that it would have queued behind earlier puts, had each started when due. A
+     * stall thus counts against every put that was due during it, while timer inaccuracy does not count.
      */
     private void write(
         final SharedStore.Client client, final ServiceData data, final int keys, final double intervalNs, final SplittableRandom random)
@@ -68,7 +68,7 @@ final class SteadyWriter {
         }
     }
 
-    /** @return the nanoseconds for which it ran. */
+    /** Stops the writer thread and returns how long it ran, in nanoseconds. */
     long stop() throws InterruptedException {
         isStopped = true;
         LockSupport.unpark(thread);
@@ -83,7 +83,7 @@ final class SteadyWriter {
         return puts;
     }
 
-    /** Of the keys and values put so far. */
+    /** Returns the total size of the keys and values put so far. */
     long bytes() {
         return bytes;
     }

@@ -27,21 +27,21 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * One store with the data of the service workload, without fsync, in a process of its own. It reads one command a line from standard input and
- * answers each with {@link #ANSWER} and a number. It ends when its input does.
+ * The child process of a capacity benchmark. It runs one store without fsync, on the data of the service workload. It reads one command per line from
+ * standard input, replies to each with {@link #ANSWER} and a number, and exits at the end of input.
  *
- * <p>Arguments: the product, the directory, the number of keys, the bytes of memory that the process may use, and Cairn's settings as KEY=VALUE.
+ * <p>Arguments: the product, the directory, the number of keys, the memory limit in bytes, and Cairn's settings as KEY=VALUE.
  *
- * <p>It also runs on the classes of earlier releases, so it must use no API of Cairn that they lack.
+ * <p>This class also runs against earlier Cairn releases, so it must not use any API that they lack.
  */
 public final class StoreWorker {
-    /** What an answer begins with; libraries may print other lines. */
+    /** Prefix of every reply line, which distinguishes replies from other output that libraries may print. */
     public static final String ANSWER = "answer ";
-    /** Mean length of a key and its value. */
+    /** Mean combined length of a key and its value. */
     public static final int ENTRY_BYTES = ServiceData.ENTRY_BYTES;
 
     private static final int BATCH_ROWS = 200;
-    /** One key in so many survives the deletes. */
+    /** The delete command keeps one key in this many. */
     private static final int KEPT_ONE_OF = 10;
 
     private final SharedStore store;
@@ -60,7 +60,9 @@ public final class StoreWorker {
         this.keys = keys;
     }
 
-    /** RocksDB's block cache and memtables share a third of the memory; the JVM and the page cache have the rest. */
+    /**
+     * Creates the product's store. RocksDB's block cache and memtables share a third of the memory, leaving the rest to the JVM and the page cache.
+     */
     private static SharedStore store(final String product, final int keys, final long memoryBytes, final Map<String, String> settings) {
         final long stateBytes = (long) keys * ENTRY_BYTES;
         return switch (product) {
@@ -70,12 +72,7 @@ public final class StoreWorker {
         };
     }
 
-    /**
-     * Runs the commands.
-     *
-     * @param arguments see the class.
-     * @throws Exception if the store fails or gives a wrong answer.
-     */
+    /** Executes commands from standard input. The class comment describes the arguments. */
     public static void main(final String[] arguments) throws Exception {
         final Map<String, String> settings = new LinkedHashMap<>();
         for (int i = 4; i < arguments.length; i++) {
@@ -97,8 +94,14 @@ public final class StoreWorker {
     }
 
     /**
-     * Loads and deletes give the live bytes, "loaded" the keys of the last load, "get", "put" and "mix" the operations per second, "steady-..." the
-     * figures of the last steady writer, the others their nanoseconds.
+     * Executes one command and returns its reply:
+     * <ul>
+     * <li>"load" and "delete": the live bytes.
+     * <li>"loaded": the number of keys written by the last load.
+     * <li>"get", "put" and "mix": operations per second.
+     * <li>"steady-...": a measurement of the last steady writer.
+     * <li>Any other command: its duration in nanoseconds.
+     * </ul>
      */
     private long execute(final String[] words) throws Exception {
         final long startNs = System.nanoTime();
@@ -163,7 +166,7 @@ public final class StoreWorker {
         return isOrdered ? ByteBuffer.allocate(ServiceData.KEY_BYTES_MAX).putInt(number).array() : data.key(number).clone();
     }
 
-    /** Stops after the batch with which the time is up. */
+    /** Loads the keys in batches and returns the bytes written. Stops early, after a complete batch, if the time limit is reached. */
     private long load(final long limitNs) throws Exception {
         final long startNs = System.nanoTime();
         final ServiceData data = new ServiceData(++seed, isJson);
@@ -206,18 +209,21 @@ public final class StoreWorker {
         return bytes;
     }
 
-    /** Words: get, put or mix, the distribution, the threads, the time in nanoseconds, and that of the warm-up, by default half as long. */
+    /**
+     * Runs a workload and returns operations per second. The words are: get, put or mix; the distribution; the thread count; the duration in
+     * nanoseconds; and optionally the warm-up, which defaults to half the duration.
+     */
     private long measure(final String[] words) throws InterruptedException {
         final long durationNs = Long.parseLong(words[3]);
         final long warmUpNs = words.length > 4 ? Long.parseLong(words[4]) : durationNs / 2;
-        // The durability of the workload does not apply: the store is open without fsync.
+        // The workload's durability is ignored, because the store is already open without fsync.
         final Workload workload = WorkloadFile.builtIn("mix".equals(words[0]) ? "mix-fsync" : words[0])
             .with("keys", keys).with("distribution", words[1]).with("value.kind", isJson ? "json" : "random").lasting(warmUpNs, durationNs);
         final WorkloadOutcome outcome = WorkloadRunner.run(store, workload, Integer.parseInt(words[2]), new SplittableRandom(++seed));
         return Math.round(outcome.total("", Map.of()).achievedRate());
     }
 
-    /** Cairn only: every byte of the newest snapshot and its chain, then every row. */
+    /** Takes a snapshot, verifies it and every snapshot that it depends on, and then reads every row. Supported only for Cairn. */
     private void verify() throws Exception {
         final Path snapshots = directory.resolve("snapshots");
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());

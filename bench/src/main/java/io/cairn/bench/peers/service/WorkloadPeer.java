@@ -21,10 +21,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * One store under a workload file. An embedded store is loaded anew for each turn, so that runs are independent. A remote cluster is loaded once.
+ * Runs a workload file on one store. An embedded store is reloaded for each turn, so that runs are independent. A remote cluster is loaded only once.
  */
 public final class WorkloadPeer implements Peer {
-    /** The other products that run a workload file. */
+    /** The products other than Cairn that can run a workload file. */
     public static final List<String> PRODUCTS = List.of("rocksdb", "lmdb");
 
     private static final long WARM_UP_ROUND_NS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -38,9 +38,9 @@ public final class WorkloadPeer implements Peer {
     private int runs;
 
     /**
-     * Prepares a peer.
+     * Creates the peer without opening its store.
      *
-     * @param onOutcome is given each recorded outcome, with a label that names the store and the run.
+     * @param onOutcome receives each recorded outcome, with a label that names the store and the run.
      */
     public WorkloadPeer(final String name, final SharedStore store, final Workload workload, final BiConsumer<String, WorkloadOutcome> onOutcome) {
         this.name = name;
@@ -50,7 +50,7 @@ public final class WorkloadPeer implements Peer {
         isRemote = store instanceof RemoteCairn;
     }
 
-    /** One of {@link #PRODUCTS}, sized for the workload. Only that product's library is needed. */
+    /** Creates the store for one of {@link #PRODUCTS}, sized for the workload. Only that product's library must be on the class path. */
     public static SharedStore product(final String name, final Workload workload) {
         return "lmdb".equals(name) ? new SharedLmdb(workload.stateBytes(), workload.valueSizes()) : new SharedRocks(workload.stateBytes());
     }
@@ -98,13 +98,13 @@ public final class WorkloadPeer implements Peer {
     @Override
     public List<Result> measure(final Turn turn) throws InterruptedException {
         runs += turn.isWarmUp() ? 0 : 1;
-        // Every store gets the same calls in one run, and each run gets other calls.
+        // Seed by run number, so that all stores get the same calls within a run, and different runs get different calls.
         final SplittableRandom seeds = new SplittableRandom(turn.plan().seed() + runs);
         final Map<String, Object> fields = Map.of(Comparison.DURABILITY, isRemote ? "unknown" : workload.settings().get("durability"));
         final List<Result> results = new ArrayList<>();
         for (final int threads : workload.threads()) {
             final String callers = threads + (threads == 1 ? " thread" : " threads");
-            // A single count stays out of the series' name, so that reports with different counts can be compared.
+            // With a single thread count, omit it from the series name, so that reports with different counts can be compared.
             final String mode = workload.threads().size() > 1 ? callers : workload.rate() > 0 ? "open" : "closed";
             final String label = name + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs;
             final WorkloadOutcome outcome = run(turn, threads, seeds, label);
@@ -130,7 +130,7 @@ public final class WorkloadPeer implements Peer {
         }
     }
 
-    /** The drift of the long turns so far. */
+    /** Returns the {@link Drift} report lines of the turns that were long enough to have them. */
     public List<String> findings() {
         return findings;
     }

@@ -1,2 +1,2 @@
-/** The service suite and the peers of a workload file: many threads share one store. */
+/** Benchmarks in which many threads share one store: the service suite, and the peers that run workload files. */
 package io.cairn.bench.peers.service;
