@@ -17,8 +17,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A broker of one node on the loopback, in a process that ends with this one at the latest. All turns share it, so that none measures its start or
- * its JIT compiler.
+ * A single-node Kafka broker on the loopback interface, in a child process that is killed when this JVM exits. All turns share it, so that no turn
+ * includes its startup or JIT warm-up.
  */
 final class BrokerProcess {
     private static final int START_MS = 90_000;
@@ -29,7 +29,7 @@ final class BrokerProcess {
     private String address;
     private Admin admin;
 
-    /** Does nothing if it runs already. */
+    /** Formats the broker's storage and starts it. Does nothing if it is already running. */
     void start(final Path place) throws IOException, InterruptedException {
         if (admin != null) {
             return;
@@ -47,7 +47,7 @@ final class BrokerProcess {
         admin = Admin.create(Map.of("bootstrap.servers", address, "default.api.timeout.ms", START_MS));
     }
 
-    /** With one partition; false if it exists. */
+    /** Creates a topic with one partition. Returns false if the topic already exists. */
     boolean createTopic(final String topic) throws InterruptedException, ExecutionException {
         final boolean isNew = !admin.listTopics().names().get().contains(topic);
         if (isNew) {

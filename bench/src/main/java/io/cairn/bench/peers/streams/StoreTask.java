@@ -23,7 +23,8 @@ import java.util.Optional;
 import java.util.Properties;
 
 /**
- * The surroundings of a task, for a single store and without a broker. What the store registers to be restored with is kept.
+ * A stand-in for the context of a Kafka Streams task, which hosts a single store without a broker. It keeps the store's restore callback, so that the
+ * benchmark can feed it changelog records.
  */
 final class StoreTask implements StateStoreContext {
     private final MockProcessorContext<?, ?> context;
@@ -43,12 +44,12 @@ final class StoreTask implements StateStoreContext {
         return store;
     }
 
-    /** A record of the input is processed from now on: a store notes its position with each put. */
+    /** Sets the offset of the input record being processed. Stores record it as their position on each put. */
     void input(final long offset) {
         context.setRecordMetadata("input", 0, offset);
     }
 
-    /** A batch of the changelog, as a consumer would hand it over. */
+    /** Passes a batch of changelog records to the store's restore callback, as the restore consumer would. */
     void restore(final List<KeyValue<byte[], byte[]>> batch, final long lastOffset) {
         final List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>(batch.size());
         for (final KeyValue<byte[], byte[]> entry : batch) {

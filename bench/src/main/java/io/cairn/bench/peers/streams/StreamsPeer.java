@@ -30,18 +30,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * A store as a task of Kafka Streams uses it: one thread, commits with the offset of the changelog, batches of it when the store is restored.
+ * Drives a state store as a Kafka Streams task does: from one thread, with periodic commits of the changelog offset, and with restores from changelog
+ * batches.
  */
 final class StreamsPeer implements Peer {
     private static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
-    /** Of Kafka Streams, by default and with exactly-once processing. */
+    /** Kafka Streams' default commit interval. The next constant is its default under exactly-once processing. */
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long EXACTLY_ONCE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int SCAN_ROWS = 50;
-    /** Lengths of sustained phases, as multiples of the others: by default the long one has a commit, and the snapshot that follows it. */
+    /**
+     * Lengths of the sustained phases, as multiples of a normal phase. By default the long one includes a commit and the snapshot that follows it.
+     */
     private static final int LONG = 45;
     private static final int SHORT = 5;
-    /** A task looks at the clock between batches of records. */
+    /** Number of puts between checks of the commit timer, because a real task checks it only between batches of records. */
     private static final int PUTS_PER_LOOK = 64;
 
     private final String name;
@@ -86,7 +89,7 @@ final class StreamsPeer implements Peer {
         return true;
     }
 
-    /** No store of Kafka Streams fsyncs what it commits: the changelog has it. */
+    /** Skips turns with fsync. Kafka Streams stores rely on the changelog for durability and do not fsync their commits. */
     @Override
     public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
         return !isForced;
@@ -101,7 +104,7 @@ final class StreamsPeer implements Peer {
                 put(number);
             }
             isLoaded = true;
-            // What a task leaves behind when it is closed.
+            // Commit and close as a task does on shutdown, so that the footprint is measured on a reopened store.
             store.commit(Map.of(CHANGELOG, stamp));
             store.close();
             open(turn, false);
@@ -137,7 +140,7 @@ final class StreamsPeer implements Peer {
         return results;
     }
 
-    /** Each key is drawn afresh from all of them. */
+    /** Runs an operation at full speed for {@code phases} times the plan's duration, drawing each key at random from the entire key space. */
     private Result sustained(final Turn turn, final String series, final int operation, final int phases) {
         final long durationNs = turn.isWarmUp() ? plan.durationNs() : phases * plan.durationNs();
         final SplittableRandom keys = new SplittableRandom(plan.seed());

@@ -8,9 +8,7 @@ import org.apache.kafka.streams.state.Stores;
 
 import java.util.List;
 
-/**
- * The stores that a topology of Kafka Streams has: those that it comes with, and Cairn's.
- */
+/** Compares Cairn's state store for Kafka Streams with the built-in RocksDB store, without a broker. */
 public final class StreamsSuite implements Suite {
     @Override
     public String name() {

@@ -30,14 +30,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An application that counts the records of each key in an aggregate: it reads a topic that is full already, and then, without its state, restores
- * that from the changelog. Everything but the kind of store is as Kafka Streams has it by default.
+ * Runs a Kafka Streams application that counts records per key. It first processes a prefilled topic. A second instance without local state then
+ * restores the store from the changelog. All settings except the store type are Kafka Streams' defaults.
  */
 final class TopologyPeer implements Peer {
     private static final int PASSES = 2;
     private static final int WARM_UP_KEYS = 300_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    /** Waited for beyond that, for each key. */
+    /** Time added to the timeout for each key. */
     private static final Duration TIMEOUT_PER_KEY = Duration.ofNanos(400_000);
 
     private final String name;
@@ -89,7 +89,7 @@ final class TopologyPeer implements Peer {
 
     private void fill(final Turn turn) {
         final KeyBytes bytes = new KeyBytes(turn.plan().keyBytes(), turn.plan().valueBytes());
-        // One request at a time: a topic that is new may refuse the first.
+        // Allow only one request in flight, because a newly created topic may reject the first one.
         final Map<String, Object> settings = Map.of("bootstrap.servers", broker.address(), "max.in.flight.requests.per.connection", 1);
         try (Producer<byte[], byte[]> producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
             for (byte pass = 0; pass < PASSES; pass++) {
@@ -122,7 +122,7 @@ final class TopologyPeer implements Peer {
             StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, broker.address(),
             StreamsConfig.STATE_DIR_CONFIG, turn.directory().resolve(directory).toString(),
             StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, suppliers,
-            // The second takes the place of the first without waiting for its session to end.
+            // Use static membership, so that the second instance replaces the first without waiting for its session to time out.
             "group.instance.id", "only")));
     }
 
@@ -141,10 +141,13 @@ final class TopologyPeer implements Peer {
 
     @Override
     public void close() {
-        // The applications are closed, and the suite stops the broker.
+        // Nothing to close: each application has already been closed, and the suite stops the broker.
     }
 
-    /** Each record says how many of its key came before, which the store must know too. Owned by the stream thread. */
+    /**
+     * Counts the records of each key and checks the store, since each record's value is the number of earlier records with its key. Owned by the
+     * stream thread.
+     */
     private static final class Count implements Aggregator<byte[], byte[], byte[]> {
         private final CompletableFuture<Result> result = new CompletableFuture<>();
         private SustainedLoad load;
@@ -172,7 +175,7 @@ final class TopologyPeer implements Peer {
         }
     }
 
-    /** Owned by the thread that restores. */
+    /** Times the restore from the changelog. Owned by the restoring thread. */
     private static final class Restore implements StateRestoreListener {
         private final CompletableFuture<Result> result = new CompletableFuture<>();
         private long startNs;

@@ -8,9 +8,7 @@ import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
 
 import java.util.List;
 
-/**
- * A whole application of Kafka Streams, moved from one kind of store to the other by the one setting.
- */
+/** Compares Cairn and RocksDB inside a complete Kafka Streams application with a real broker. Only the store supplier setting differs. */
 public final class TopologySuite implements Suite {
     private final BrokerProcess broker = new BrokerProcess();
 

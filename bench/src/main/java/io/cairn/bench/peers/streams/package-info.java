@@ -1,4 +1,2 @@
-/**
- * State stores of Kafka Streams, in RocksDB and in Cairn.
- */
+/** Compares Cairn and RocksDB as state stores for Kafka Streams. */
 package io.cairn.bench.peers.streams;
