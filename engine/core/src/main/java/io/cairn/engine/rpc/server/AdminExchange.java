@@ -4,14 +4,12 @@ import io.cairn.engine.gateway.AdminHandler;
 
 import java.util.Queue;
 
-/**
- * An administrative request on its way, and its answer.
- */
+/** An administrative request in progress, and its reply. */
 final class AdminExchange implements AdminHandler.Answer {
     private final ClientConnection client;
     private final long context;
     private final Queue<AdminExchange> answered;
-    /** Written once, by any thread, before it is handed over. */
+    /** Written once, by any thread, before the exchange is queued for the gateway. */
     private byte[] answer;
 
     AdminExchange(final ClientConnection client, final long context, final Queue<AdminExchange> answered) {
@@ -32,7 +30,7 @@ final class AdminExchange implements AdminHandler.Answer {
         return answer;
     }
 
-    /** Only the first answer counts. */
+    /** Stores the reply and queues it for the gateway. Later calls are ignored. */
     @Override
     public synchronized void complete(final byte[] payload) {
         if (answer == null) {

@@ -23,10 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Dispatches every request that a remote client sends to the engine itself, on the Sequencer's thread. Administrative requests are answered here;
- * whatever reads the disk or takes long goes to a service with its own thread.
+ * Dispatches the administrative requests that remote clients address to the engine, on the Sequencer thread. Quick requests are answered here. Those
+ * that read the disk or take long go to a service with its own thread.
  *
- * @param snapshots takes one in the background.
+ * @param snapshots starts a snapshot in the background.
  */
 public record AdminServer(
     MemberControl control,

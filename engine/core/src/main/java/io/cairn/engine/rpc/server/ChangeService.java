@@ -21,19 +21,19 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Reads committed commands for clients of other processes. A thread does it that lives for as long as somebody asks, so that nobody who watches takes
- * time from the threads that commit. Every request says all there is to know; a cursor is kept for a while only because the next request
- * mostly goes on where the last one ended.
+ * Serves watches by reading committed commands for remote clients. It uses its own thread, which runs only while there are requests or cached
+ * cursors, so watches take no time from the threads that commit. Every request is self-contained. Cursors are cached only because the next request
+ * usually continues where the last one ended.
  *
- * <p>Bounded: so many questions at a time, so many bytes an answer (or one entry, however long), and no answer takes longer than was allowed. A
- * cursor that nobody uses pins a segment of the log for {@value #IDLE_S} seconds at most.
+ * <p>The number of pending requests, the time that each may wait, and the length of a reply are bounded, except that a reply always has room for one
+ * entry. An idle cursor pins a log segment for about {@value #IDLE_S} seconds.
  *
- * <p>Thread safe.
+ * <p>Thread-safe.
  */
 public final class ChangeService implements AutoCloseable {
     private static final int QUESTIONS_MAX = 1_024;
     private static final int ENTRIES_LIMIT = 1 << 16;
-    /** Entries times filters that one request is compared with before the next has its turn. */
+    /** Limit on entries times filters that one request may evaluate before the next request gets a turn. */
     private static final int COMPARISONS_LIMIT = 1 << 22;
     private static final int READINGS_MAX = 256;
     private static final int WAIT_MAX_MS = 10_000;
@@ -52,10 +52,9 @@ public final class ChangeService implements AutoCloseable {
     private boolean isClosed;
 
     /**
-     * @param cursors   over the log.
-     * @param positions of the agents.
-     * @param hasKeys   whether commands are those of the key-value machine, and can be told apart by their keys.
-     * @param termBytes of the term buffer that carries replies, which limits their length.
+     * @param cursors creates cursors over the log.
+     * @param hasKeys true for the key-value state machine, whose commands can be filtered by key.
+     * @param termBytes the length of the term buffer that carries replies, which limits their length.
      */
     public ChangeService(final Supplier<LogCursor> cursors, final PipelinePositions positions, final boolean hasKeys, final long termBytes) {
         this.cursors = cursors;
@@ -65,7 +64,7 @@ public final class ChangeService implements AutoCloseable {
         writer = new ChangesWriter(hasKeys, FrameDescriptor.computeMaxMessageLength((int)termBytes));
     }
 
-    /** Somebody who waits. */
+    /** A watch request that is waiting for its reply. */
     private static final class Question {
         private final ChangesRequest request;
         private final boolean isInTouch;
@@ -83,7 +82,7 @@ public final class ChangeService implements AutoCloseable {
         }
     }
 
-    /** A place in the log, in use or kept for the next request. */
+    /** A log cursor that is either serving a request or cached for the next one. */
     private static final class Reading {
         private final LogChanges changes;
         private boolean isInUse = true;
@@ -95,11 +94,11 @@ public final class ChangeService implements AutoCloseable {
     }
 
     /**
-     * Answer, soon or when there is something. On the Sequencer's thread.
+     * Queues a watch request, which is answered when there are entries or its wait time ends. Called by the Sequencer.
      *
-     * @param request of a client; null where its bytes were none.
-     * @param control of this member. One that lags or knows no leader may lack what is committed, and must not say that there is nothing new.
-     * @param answer  called once, on any thread.
+     * @param request the request, or null if it was malformed.
+     * @param control tells whether this member lags or knows no leader. It may then lack committed entries, and must not reply that there are none.
+     * @param answer called once, on any thread.
      */
     void ask(final ChangesRequest request, final MemberControl control, final Consumer<byte[]> answer) {
         final String refusal = request == null ? "malformed request" :
@@ -147,7 +146,7 @@ public final class ChangeService implements AutoCloseable {
         }
     }
 
-    /** Until an entry is applied, a request arrives or one times out. */
+    /** Parks until an entry is applied, a request arrives, or a request times out. */
     private static void park(final List<Question> waiting) {
         final long nowNs = System.nanoTime();
         long timeoutNs = PARK_MAX_NS;
@@ -165,7 +164,7 @@ public final class ChangeService implements AutoCloseable {
         }
     }
 
-    /** @return false when there is nothing to do any more, and nothing to keep. */
+    /** Moves new requests to {@code waiting}. Returns false if the thread should exit: the service is closed, or has no requests and no cursors. */
     private synchronized boolean takeArrived(final List<Question> waiting) {
         waiting.addAll(arrived);
         arrived.clear();
@@ -195,7 +194,7 @@ public final class ChangeService implements AutoCloseable {
         thread = started;
     }
 
-    /** @return false where the answer comes later. */
+    /** Replies to the request if possible. Returns false if it must keep waiting. */
     private boolean serve(final Question question) {
         final ChangesReply reply = reply(question);
         if (reply != null) {
@@ -215,7 +214,7 @@ public final class ChangeService implements AutoCloseable {
             }
             return read(question);
         } catch (final RuntimeException ex) {
-            // Damaged here, and to be repaired: others have it whole.
+            // This member's copy of the log is probably damaged. Send the client to a member with an intact copy.
             discard(question);
             return ChangesReply.without(ChangesReply.ELSEWHERE, question.request.fromIndex(), String.valueOf(ex.getMessage()));
         }
@@ -246,7 +245,7 @@ public final class ChangeService implements AutoCloseable {
         if (System.nanoTime() - question.deadlineNs < 0) {
             return null;
         }
-        // An entry that is applied and cannot be read is being repaired.
+        // If an entry is applied but cannot be read, it is being repaired, and the client should try another member.
         final boolean isCurrent = question.isInTouch && (result > 0 || changes.nextIndex() > positions.applied.get());
         return ChangesReply.without(isCurrent ? ChangesReply.OK : ChangesReply.ELSEWHERE, changes.nextIndex(), "");
     }
@@ -288,7 +287,7 @@ public final class ChangeService implements AutoCloseable {
         }
     }
 
-    /** Who waits is sent elsewhere, and nothing reads the log any more. */
+    /** Redirects pending requests to other members, and waits until the thread has stopped reading the log. */
     @Override
     public synchronized void close() {
         isClosed = true;

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The life cycle of one remote client's connection, on the member's side. Owner: the Sequencer's thread.
+ * The life cycle of one remote client's connection, on the member's side. Owned by the Sequencer thread.
  *
  * <pre>
  *   AWAITING_PUBLICATION ─► CHALLENGING ─► CHALLENGED ─► ADMITTED ─► CONNECTING ─► OPEN ─► CLOSING ─► GONE
@@ -29,8 +29,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A client with TLS is {@code CHALLENGED} during the TLS handshake, until its first encrypted message arrives.
  *
- * <p>Nothing here waits: what cannot be sent is sent in a later cycle, and a client that leaves no room for it for too long is disconnected. Its
- * replies are bounded by the window that it was told.
+ * <p>No method blocks. A message that is back pressured is retried in a later cycle, and a client that does not read for too long is disconnected.
+ * Pending replies are bounded by the in-flight limit that the client is given when it connects.
  */
 final class ClientConnection {
     enum State {
@@ -49,7 +49,7 @@ final class ClientConnection {
     private final GatewaySettings settings;
     private final ConnectRequest request;
     private final ClientHandshake handshake;
-    /** Null without TLS. */
+    /** Null if the client does not use TLS. */
     private final ClientTls tls;
     private final ReplyPublisher publisher;
     private final ReplyRingAllocator allocator;
@@ -57,7 +57,7 @@ final class ClientConnection {
     private final long startNs;
     private State state = State.AWAITING_PUBLICATION;
     private CompletableFuture<ReplyBatcher> allocation;
-    /** Null until it is allocated, and on an administrative connection. */
+    /** Null until the reply ring is allocated, and always null on an administrative connection. */
     private ReplyBatcher replies;
     private int adminInFlight;
     private boolean isStandby;
@@ -67,10 +67,10 @@ final class ClientConnection {
     private int closeReason;
     private String explanation = "";
     private boolean isClosedSent;
-    /** When the redirect or the closing began. */
+    /** When the connection started redirecting or closing. */
     private long sinceNs;
     private long lastHeardNs;
-    /** Of a message that was taken only in part and will be delivered again: its position in the stream, and the bytes taken. */
+    /** For a partly processed message that will be redelivered: its position in the stream, and how many bytes were processed. */
     private long resumePosition = -1;
     private int resumeOffset;
 
@@ -101,12 +101,15 @@ final class ClientConnection {
         return request.host();
     }
 
-    /** @return the same for all connections of one client, which share a socket. Over shared memory each connection counts as a client. */
+    /**
+     * Returns an id that all connections of one client have in common: their shared socket's address. Over shared memory, each connection counts as a
+     * separate client.
+     */
     String source() {
         return settings.isSharedMemory() ? Long.toHexString(request.connectionId()) : request.image().sourceIdentity();
     }
 
-    /** It carries watches, iterators or administrative requests, and no commands. */
+    /** Returns true if the connection carries watches, iterators or administrative requests instead of commands. */
     boolean isAuxiliary() {
         return request.has(ClientMessage.FLAG_ANY_MEMBER);
     }
@@ -127,7 +130,7 @@ final class ClientConnection {
         return !isUnauthenticated() && state != State.GONE;
     }
 
-    /** Without a secret, a client counts as authenticated once it can be reached. */
+    /** Returns true if the client has yet to authenticate. If no authentication is required, that ends once its reply stream connects. */
     boolean isUnauthenticated() {
         return handshake.isRequired() ? !handshake.isComplete() : state == State.AWAITING_PUBLICATION;
     }
@@ -140,26 +143,26 @@ final class ClientConnection {
         return state == State.OPEN && request.has(ClientMessage.FLAG_ANY_MEMBER);
     }
 
-    /** It sends queries and nothing else. */
+    /** Returns true if the client may send only queries. */
     boolean isReader() {
         return request.has(ClientMessage.FLAG_READER | ClientMessage.FLAG_LOCAL);
     }
 
-    /** It reads whatever this member has applied. */
+    /** Returns true if the client reads this member's applied state, which may be stale. */
     boolean isLocal() {
         return request.has(ClientMessage.FLAG_LOCAL);
     }
 
-    /** @return whether every further message of the client must have a MAC. */
+    /** Returns true if every further message from the client must have a MAC. */
     boolean expectsMac() {
         return handshake.usesMac() && handshake.challenge() != null;
     }
 
     /**
-     * Verifies and decodes a message of a client that {@link #expectsMac}. One that fails closes the connection: it has taken the place of a real
-     * message in the stream.
+     * Verifies and decodes a message on a connection that {@link #expectsMac}. A message that fails closes the connection, because it has displaced a
+     * real message in the stream.
      *
-     * @return false if it failed.
+     * @return false if verification failed.
      */
     boolean receiveAuthenticated(
         final DirectBuffer buffer, final int offset, final int length, final long position, final ClientMessage message, final long nowNs) {
@@ -176,17 +179,20 @@ final class ClientConnection {
         return true;
     }
 
-    /** @return null without TLS. */
+    /** Returns the TLS session, or null if the client does not use TLS. */
     TlsSession tlsSession() {
         return tls == null ? null : tls.session();
     }
 
-    /** @return false if the client's certificate lacks the role. A client without TLS may do everything. */
+    /** Returns false if the client's certificate lacks the role for the operation. A client without TLS may do everything. */
     boolean permits(final Operation operation) {
         return tls == null || tls.permits(operation);
     }
 
-    /** An administrative request has no status to refuse it with, so its connection is closed. @return false then. */
+    /**
+     * Checks the client's role for an administrative request. Such a request has no status code for a denial, so a denial closes the connection and
+     * returns false.
+     */
     boolean permitsAdmin(final ClientMessage message, final long nowNs) {
         final Operation operation = tls == null ? null : Operation.ofAdmin(message.context, message.body);
         if (operation == null || tls.permits(operation)) {
@@ -196,7 +202,10 @@ final class ClientConnection {
         return false;
     }
 
-    /** The first message inside the TLS session. It repeats the flags, which anyone on the path could have changed in the first CONNECT. */
+    /**
+     * Handles the first message inside the TLS session. It repeats the connect flags, because an attacker on the path could have changed them in the
+     * clear-text CONNECT.
+     */
     void onEncryptedConnect(final int flags, final long nowNs) {
         handshake.onTlsOpened();
         publisher.encrypt(tls.session());
@@ -223,7 +232,7 @@ final class ClientConnection {
         lastHeardNs = nowNs;
     }
 
-    /** After the first request that is refused for lack of leadership, all later ones are refused too, so that none overtakes another. */
+    /** Starts redirecting the client. Once a request is refused with NOT_LEADER, all later ones are too, so that none can overtake an earlier one. */
     void redirect(final long nowNs) {
         if (!isRedirecting) {
             isRedirecting = true;
@@ -235,7 +244,7 @@ final class ClientConnection {
         return isRedirecting;
     }
 
-    /** @return how much of the message at this position was taken when it was delivered before. */
+    /** Returns how many bytes of the message at this position were processed in an earlier delivery. */
     int resumeAt(final long position) {
         return resumePosition == position ? resumeOffset : 0;
     }
@@ -245,7 +254,7 @@ final class ClientConnection {
         resumeOffset = offset;
     }
 
-    /** Tells the client why, as soon as it can be reached, and ends the connection. */
+    /** Starts closing the connection. The reason is sent as soon as the client can be reached. */
     void close(final int reason, final String why, final long nowNs) {
         if (state != State.CLOSING && state != State.GONE) {
             closeReason = reason;
@@ -257,7 +266,7 @@ final class ClientConnection {
         }
     }
 
-    /** The client's answer to the challenge: admits it or closes the connection. Only in state {@code CHALLENGED}. */
+    /** Checks the client's answer to the challenge, and admits the client or closes the connection. Valid only in state {@code CHALLENGED}. */
     void onAnswer(final DirectBuffer answer, final long nowNs) {
         handshake.onAnswer(answer);
         if (handshake.isComplete()) {
@@ -275,7 +284,7 @@ final class ClientConnection {
         close(CloseReason.NOT_AUTHENTICATED, WRONG_SECRET, nowNs);
     }
 
-    /** @return null when too many administrative requests are open. */
+    /** Registers an administrative request. Returns null if the client already has too many outstanding. */
     AdminExchange newExchange(final long context, final Queue<AdminExchange> answered) {
         if (adminInFlight >= ADMIN_MAX) {
             return null;
@@ -288,7 +297,7 @@ final class ClientConnection {
         adminAnswers.add(exchange);
     }
 
-    /** @return amount of work done. */
+    /** Enforces timeouts and advances the connection's state. Returns the amount of work done. */
     int doWork(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
         if (request.image().isClosed() || publisher.isBroken() || nowNs - lastHeardNs > settings.timeoutNs() ||
             state.compareTo(State.OPEN) < 0 && nowNs - startNs > HANDSHAKE_NS) {
@@ -375,7 +384,7 @@ final class ClientConnection {
     private int connect(final RequestSource.Sink sink, final long nowNs) {
         final ClientMessage connected = publisher.begin(ClientMessage.CONNECTED);
         connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES;
-        // A little less than is enforced, which leaves room for the keep-alives of the client's sessions.
+        // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
         connected.requestBytesMax = settings.requestBytesMax();
         if (!sendWithLeader(connected, new UnsafeBuffer(ConnectionBody.encode(handshake.proof(), sink.configuration())), sink, nowNs)) {
@@ -407,7 +416,7 @@ final class ClientConnection {
         return work;
     }
 
-    /** @return amount of work done. */
+    /** Sends pending replies, and returns the amount of work done. */
     int sendReplies(final long nowNs) {
         if (!isServed()) {
             return 0;
@@ -443,7 +452,7 @@ final class ClientConnection {
         final String text = explanation.length() > TEXT_BYTES_MAX ? explanation.substring(0, TEXT_BYTES_MAX) : explanation;
         final ClientMessage closed = publisher.begin(ClientMessage.CLOSED);
         closed.status = closeReason;
-        // Only an authenticated client is told who the members are.
+        // Send the member list only to an authenticated client.
         final boolean mayKnow = !handshake.isRequired() || handshake.isComplete();
         final byte[] body = ConnectionBody.encode(text.getBytes(StandardCharsets.UTF_8), mayKnow ? sink.configuration() : null);
         isClosedSent = isClosedSent || sendWithLeader(closed, new UnsafeBuffer(body), sink, nowNs);
@@ -465,7 +474,7 @@ final class ClientConnection {
         return true;
     }
 
-    /** This member names itself only while it accepts commands. */
+    /** Returns the leader to report to the client, or -1. This member names itself only while it accepts commands. */
     private int leaderId(final RequestSource.Sink sink) {
         return sink.acceptsCommands() ? settings.memberId() : sink.leaderId() == settings.memberId() ? -1 : sink.leaderId();
     }
@@ -474,7 +483,7 @@ final class ClientConnection {
         return publisher.send(new UnsafeBuffer(body), 0, body.length, nowNs);
     }
 
-    /** Ends an unauthenticated connection to make room for another. The client is told, if it can be reached, so that it retries at once. */
+    /** Ends an unauthenticated connection to free its slot for another. Notifies the client if possible, so that it retries immediately. */
     void evict(final long nowNs) {
         if (publisher.isConnected()) {
             publisher.begin(ClientMessage.CLOSED).status = CloseReason.FULL;

@@ -35,31 +35,34 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Where clients of other processes come in: a bounded table of connections, each with a place in the engine's register of clients. Requests go
- * straight from the network's buffer to the Sequencer, replies from the client's ring to the network. Owner: the Sequencer's thread.
+ * Serves remote clients. It keeps a bounded table of connections, and those that send requests get a reply ring from the engine's client registry.
+ * Requests go straight from the Aeron buffer to the Sequencer, and replies from the client's ring to the network. Owned by the Sequencer thread.
  *
- * <p>Nobody waits for anybody: each client is polled for a few datagrams a cycle, a request that cannot be taken now holds up its own client, and a
- * client that does not read loses its connection. The client's name in a request is the connection it came by, never what it says.
+ * <p>No client can block another. Each is polled for a few fragments per cycle, a request that cannot be accepted yet delays only its own client, and
+ * a client that does not read is disconnected. A request is attributed to the connection that it arrived on, never to an id inside the message.
  *
- * <p>Whatever fails for one client ends its connection and is reported; what fails in the Sequencer itself, while it takes a request, stops the node
- * as it does for every other request. Aeron would keep either to itself, and the node go on with a log that has failed.
+ * <p>An exception while serving one client is reported and closes that connection. An exception in the Sequencer while it accepts a request stops the
+ * node, as it does for local requests. The gateway catches both itself, because Aeron would swallow them and the node would keep running with a
+ * failed log.
  */
 public final class ClientGateway implements RequestSource {
     private static final int FRAGMENTS_LIMIT = 16;
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 13;
     private static final long STOPPING_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int PORT_MAX = 65_535;
-    /** Room for terms that is kept for clients to be told that there is none: a few of them at once. */
+    /**
+     * New clients are refused if the driver's directory has less free space than this. The reserve holds the term buffers that carry a few such
+     * refusals.
+     */
     private static final long ROOM_BYTES_MIN = 24L << 20;
-    /** The last quarter of the connections is not for a client that has eight auxiliary ones. Older clients open one for each watch. */
+    /** A client with eight auxiliary connections gets no more from the last quarter of the table. Older clients open one for each watch. */
     private static final int RESERVED_SHARE = 4;
     private static final int AUXILIARY_SHARE = 8;
     private static final int MIB_SHIFT = 20;
 
     /*
-     * What the lists and queues of the cycle will hold is loaded before the cycle is compiled. Code that was compiled without such a class is
-     * thrown away with the first object of it, and the whole cycle too: a member that was asked for its first snapshot ran interpreted for
-     * half a second.
+     * Initializes the element classes of the duty cycle's collections before the JIT compiles that cycle. Otherwise their first instance would
+     * deoptimize the entire cycle, which then runs interpreted for about half a second.
      */
     static {
         try {
@@ -99,11 +102,9 @@ public final class ClientGateway implements RequestSource {
     private long stoppingSinceNs;
 
     /**
-     * @param source   of the client whose conductor this thread runs elsewhere.
-     * @param settings of the member.
-     * @param registry where clients get their reply rings.
-     * @param counts   what is counted.
-     * @param errorHandler told of what ended a connection and should not have happened.
+     * @param source supplies the Aeron client. The same thread runs its conductor elsewhere.
+     * @param registry provides the clients' reply rings.
+     * @param errorHandler receives the unexpected errors that end a connection.
      */
     public ClientGateway(
         final AeronSource source,
@@ -177,7 +178,10 @@ public final class ClientGateway implements RequestSource {
         }
     }
 
-    /** Without the driver through which they came, clients are gone; they connect again. @return false while there is no driver. */
+    /**
+     * Returns false while there is no Aeron client. If the client has changed, drops all connections and subscribes again; the remote clients
+     * reconnect.
+     */
     private boolean isOnline() {
         final Aeron now = source.current();
         if (now != aeron) {
@@ -197,7 +201,7 @@ public final class ClientGateway implements RequestSource {
             subscription = source.subscribe(settings.channel(), settings.streamId());
             aeron = source.current();
         } catch (final AeronException ex) {
-            // The source knows, and has another client later.
+            // The source has recorded the failure and will supply a new client later.
             subscription = null;
         }
     }
@@ -239,7 +243,7 @@ public final class ClientGateway implements RequestSource {
     private int poll(final Image image) {
         polled = image;
         final ClientConnection client = bySession.get(image.sessionId());
-        // A stranger says nothing that is longer than a datagram, and gets no memory to put it together in.
+        // Reassemble fragments only for authenticated clients, so that others cannot take memory. TLS frames are never fragmented.
         final TlsSession tls = client == null ? null : client.tlsSession();
         final boolean mayBeLong = client != null && client.isAuthenticated() && tls == null;
         final int fragments = image.controlledPoll(mayBeLong ? assembler : handler, FRAGMENTS_LIMIT) + (tls == null ? 0 : pollTls(client));
@@ -252,7 +256,7 @@ public final class ClientGateway implements RequestSource {
         return fragments;
     }
 
-    /** The handshake begins only once the client can be reached, so that a spoofed address costs no cryptography. */
+    /** Polls the client's TLS session. The handshake starts only after the reply stream connects, so a spoofed address costs no cryptography. */
     private int pollTls(final ClientConnection client) {
         final boolean isLive = client.state() != ClientConnection.State.AWAITING_PUBLICATION && client.state() != ClientConnection.State.GONE;
         return isLive ? client.tlsSession().poll(decryptedHandler) : 0;
@@ -285,7 +289,7 @@ public final class ClientGateway implements RequestSource {
         return Action.CONTINUE;
     }
 
-    /** Only frames count on a connection with TLS: anything else is dropped, because anyone on the path could have written it. */
+    /** Passes a frame to the client's TLS session. Any other message is dropped, because an attacker on the path could have written it. */
     private Action onTlsFrame(final ClientConnection client, final DirectBuffer buffer, final int offset, final int length) {
         if (client.tlsSession().isHolding()) {
             return Action.ABORT;
@@ -330,7 +334,7 @@ public final class ClientGateway implements RequestSource {
         return onDecoded(client, position);
     }
 
-    /** @param position identifies the message if it is delivered again. */
+    /** @param position identifies the message if it is redelivered. */
     private Action onDecoded(final ClientConnection client, final long position) {
         activityCount += message.type == ClientMessage.HEARTBEAT ? 0 : 1;
         if (message.type == ClientMessage.CONNECT) {
@@ -345,7 +349,7 @@ public final class ClientGateway implements RequestSource {
             onDropped();
             return Action.CONTINUE;
         }
-        // One that connected before there was a cluster says that there is none.
+        // Cluster id 0 is accepted too, because a client that connected before the bootstrap keeps sending it.
         if (isForOtherCluster()) {
             onDropped();
             return Action.CONTINUE;
@@ -402,7 +406,7 @@ public final class ClientGateway implements RequestSource {
         return (message.flags & ClientMessage.FLAG_TLS) != 0;
     }
 
-    /** @return why the client and this member cannot agree on TLS; null if they can. */
+    /** Returns why the client's and this member's TLS settings are incompatible, or null if they are compatible. */
     private String tlsMismatch() {
         if (asksForTls() && settings.tls().service() == null) {
             return "member " + settings.memberId() + " does not use TLS, and a client with a certificate never sends clear text: start the member " +
@@ -442,7 +446,7 @@ public final class ClientGateway implements RequestSource {
         return new ClientConnection(settings, request, handshake, tls, publisher, allocator, nowNs);
     }
 
-    /** A client counts towards the limit once it is authenticated. */
+    /** Handles the client's answer to the challenge. The client counts towards the connection limit only once it is authenticated. */
     private void onAnswer(final ClientConnection client) {
         if (client.state() != ClientConnection.State.CHALLENGED || client.tlsSession() != null) {
             return;
@@ -478,7 +482,7 @@ public final class ClientGateway implements RequestSource {
         return settings.isSharedMemory() || message.responsePort > 0 && message.responsePort <= PORT_MAX;
     }
 
-    /** Evicts an unauthenticated client if that is needed to let in another. @return false if there is no room. */
+    /** Frees a slot for a new connection, evicting an unauthenticated client if necessary. Returns false if no slot can be freed. */
     private boolean makeRoom() {
         if (UnauthenticatedClients.count(clients, null) < UnauthenticatedClients.PLACES) {
             return true;
@@ -525,7 +529,7 @@ public final class ClientGateway implements RequestSource {
         try {
             handler.onRequest(message.body, 0, message.body.capacity(), exchange);
         } catch (final OutOfMemoryError ex) {
-            // Where the system gives no more threads, say: nobody else lacks anything.
+            // For example, the OS refused to start a thread. Fail only this client.
             failed(client, ex);
         }
     }

@@ -8,11 +8,11 @@ import org.agrona.DirectBuffer;
 import java.util.List;
 
 /**
- * The member's side of authenticating one client: challenge, answer and proof, and the keys for the messages that follow. Owner: the Sequencer's
- * thread.
+ * The member's side of authenticating one client: the challenge, the answer, the member's proof, and the MAC keys for later messages. Owned by the
+ * Sequencer thread.
  */
 final class ClientHandshake {
-    /** Null where everyone may connect. */
+    /** Null if no secret is required, or if this client must authenticate with TLS. */
     private final Authenticator authenticator;
     private final List<byte[]> macKeys;
     private final ConnectRequest request;
@@ -22,7 +22,7 @@ final class ClientHandshake {
     private byte[] answer;
     private AuthenticatedCodec codec;
 
-    /** @param isTlsRequired whether only a certificate authenticates this client: it has asked for TLS, or the member requires it. */
+    /** @param isTlsRequired true if only a certificate can authenticate this client, because it asked for TLS or the member requires it. */
     ClientHandshake(
         final Authenticator authenticator,
         final List<byte[]> macKeys,
@@ -46,17 +46,17 @@ final class ClientHandshake {
         return authenticator != null || isTlsRequired;
     }
 
-    /** @return whether the client has given a good answer. */
+    /** Returns true if the client has authenticated. */
     boolean isComplete() {
         return answer != null;
     }
 
-    /** @return whether all messages from the client's answer on must have a MAC. */
+    /** Returns true if the client's answer and all later messages must have a MAC. */
     boolean usesMac() {
         return !isTlsRequired && !macKeys.isEmpty() && ConnectionMac.isMarked(hello);
     }
 
-    /** @return the codec of the secret that the client has; null until {@link #selectKey} has found it. */
+    /** Returns the codec for the client's secret, or null until {@link #selectKey} has identified that secret. */
     AuthenticatedCodec codec() {
         return codec;
     }
@@ -70,9 +70,9 @@ final class ClientHandshake {
     }
 
     /**
-     * Verifies the client's first message with a MAC. A member accepts several secrets while they are exchanged, so each is tried.
+     * Verifies the client's first message with a MAC. A member accepts several secrets during a rotation, so each is tried.
      *
-     * @return false if none fits.
+     * @return false if no secret matches.
      */
     boolean selectKey(final DirectBuffer buffer, final int offset, final int length) {
         for (final byte[] key : macKeys) {
@@ -86,7 +86,7 @@ final class ClientHandshake {
         return false;
     }
 
-    /** Completes the handshake if the answer is good. */
+    /** Completes the handshake if the client's answer is correct. */
     void onAnswer(final DirectBuffer body) {
         final byte[] given = bytes(body);
         if (usesMac() == (codec != null) && authenticator.isAnswerGood(hello, challenge, given)) {
@@ -99,7 +99,7 @@ final class ClientHandshake {
         answer = new byte[0];
     }
 
-    /** @return the member's own proof; empty without a secret. */
+    /** Returns the proof by which the member authenticates to the client. It is empty if no secret is used. */
     byte[] proof() {
         return authenticator == null ? new byte[0] : authenticator.proof(hello, challenge, answer);
     }

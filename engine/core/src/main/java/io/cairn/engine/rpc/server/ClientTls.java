@@ -7,12 +7,12 @@ import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.net.tls.TlsPeer;
 import io.cairn.engine.net.tls.TlsSession;
 
-/** The member's end of one client's TLS session, and the checks of that client's role. Owner: the Sequencer's thread. */
+/** The member's end of one client's TLS session, and the checks of that client's role. Owned by the Sequencer thread. */
 final class ClientTls {
     private final TlsSession session;
     private final RefusalLog refusals;
     private final String client;
-    /** Mask of the operations whose denial has been reported on this connection. */
+    /** Bit set of the operations whose denial has already been logged for this connection. */
     private int reported;
 
     ClientTls(final GatewaySettings settings, final ConnectRequest request, final Runnable wakeSequencer) {
@@ -32,16 +32,15 @@ final class ClientTls {
     }
 
     /**
-     * Sends waiting ciphertext. The reply publication is replaced after the handshake, and two publications are not ordered against each other. So
-     * what the engine writes after the handshake, such as a session ticket, waits for the first message, and goes out on that one's publication.
-     *
-     * @return amount of work done.
+     * Sends pending ciphertext, and returns the amount of work done. The reply publication is replaced after the handshake, and Aeron does not order
+     * one publication against another. So what the engine writes after the handshake, such as a session ticket, is held back and sent with the first
+     * message, on that message's publication.
      */
     int flush(final ReplyPublisher publisher) {
         return publisher.isConnected() && (!session.isOpen() || publisher.hasSent()) ? session.flush(publisher.frames()) : 0;
     }
 
-    /** After the session has failed: logs the cause and tells the client, if there is room. */
+    /** Logs why the session failed, and notifies the client unless its stream is back pressured. */
     void report(final ReplyPublisher publisher) {
         if (session.failure().needsAttention()) {
             refusals.refuse(session.failure().text());
@@ -51,7 +50,9 @@ final class ClientTls {
         }
     }
 
-    /** @return true if the certificate has the role; otherwise the denial is counted, and logged once for each connection. */
+    /**
+     * Returns true if the client's certificate has the operation's role. Otherwise counts the denial, and logs it once per connection and operation.
+     */
     boolean permits(final Operation operation) {
         if (session.hasRole(operation.role())) {
             return true;

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The streams of strangers whose connection has ended. A stream serves one connection, so that the gate, which bounds strangers' streams, bounds the
- * ways back to them too. Such a way is revoked once its last word has had time to arrive: one that is only closed stays for as long as the other side
- * refuses to read it. Owner: the Sequencer's thread.
+ * Tracks the streams of unauthenticated clients whose connection has ended. Such a stream cannot open another connection, so the limit on
+ * unauthenticated streams also bounds their reply publications. Each reply publication is revoked once its last message has had time to arrive. If it
+ * were only closed, it would linger as long as the peer refused to read it. Owned by the Sequencer thread.
  */
 final class ClosedStreams {
     private static final long LAST_WORD_NS = TimeUnit.SECONDS.toNanos(2);
 
-    /** @param wayBack null where none was made. */
+    /** @param wayBack the reply publication, or null if none was created. */
     private record Spent(Image image, ExclusivePublication wayBack, long sinceNs) {
     }
 

@@ -8,22 +8,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/** Compaction for remote administrators. It may take minutes, so they begin it and then poll. On the Sequencer's thread. */
+/** Runs compactions for remote administrators. A compaction may take minutes, so they start it and then poll. Called by the Sequencer. */
 public final class CompactionService {
     private final Supplier<CompletableFuture<CompactionStatus>> compact;
     private final Supplier<CompactionStatus> progress;
     private CompletableFuture<CompactionStatus> last;
 
     /**
-     * @param compact  begins one.
-     * @param progress of the one that runs.
+     * @param compact starts a compaction.
+     * @param progress reports the progress of the running compaction.
      */
     public CompactionService(final Supplier<CompletableFuture<CompactionStatus>> compact, final Supplier<CompactionStatus> progress) {
         this.compact = compact;
         this.progress = progress;
     }
 
-    /** Joins the compaction that runs, so that repeated requests do not queue up. */
+    /** Starts a compaction unless one is running, so that repeated requests do not queue up. */
     AdminReply begin(final MemberStatus member) {
         if (last == null || last.isDone()) {
             last = compact.get();

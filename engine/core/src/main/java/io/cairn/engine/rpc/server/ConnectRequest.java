@@ -5,14 +5,13 @@ import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 
 /**
- * What a client asked for in its CONNECT, and where that came from.
+ * The contents and source of a client's CONNECT message.
  *
- * @param image          the client's stream.
- * @param host           that it comes from, without the port; the same for all clients over shared memory.
- * @param connectionId   drawn by the client.
- * @param flags          of {@link ClientMessage}.
- * @param responsePort   on which the client listens, as it sees it.
- * @param responseStream on which it listens.
+ * @param image the client's request stream.
+ * @param host the source host, without the port; the same for all clients over shared memory.
+ * @param flags the {@code FLAG_} bits of {@link ClientMessage}.
+ * @param responsePort the port on which the client listens, before any address translation.
+ * @param responseStream the stream id on which the client listens.
  */
 record ConnectRequest(Image image, String host, long connectionId, int flags, int responsePort, int responseStream) {
     static ConnectRequest of(final Image image, final ClientMessage connect) {
@@ -25,7 +24,7 @@ record ConnectRequest(Image image, String host, long connectionId, int flags, in
         return host.isEmpty() ? identity : host;
     }
 
-    /** @return the port that the client's datagrams come from, after any address translation. */
+    /** Returns the port that the client's datagrams come from, after any address translation. */
     int sourcePort() {
         return Integer.parseInt(image.sourceIdentity().substring(host.length() + 1));
     }

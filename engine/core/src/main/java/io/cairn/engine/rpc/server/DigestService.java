@@ -13,8 +13,9 @@ import java.util.function.Supplier;
 import java.util.function.ToLongBiFunction;
 
 /**
- * Hashes the newest state for a remote client, one request at a time, on a thread of low priority. The request is one byte: whether system tables
- * count. The answer is one byte for whether this member leads, the index and the digest; an empty answer means "try again". Thread safe.
+ * Computes a digest of the latest state for a remote client, one request at a time, on a low-priority thread. The request is one byte that says
+ * whether to include system tables. The reply is a byte that says whether this member is the leader, the index and the digest. An empty reply means
+ * "try again". Thread-safe.
  */
 public final class DigestService {
     static final int REQUEST_LENGTH = 1;
@@ -25,8 +26,8 @@ public final class DigestService {
     private final AtomicBoolean isBusy = new AtomicBoolean();
 
     /**
-     * @param views   of the newest state; null in invoker mode, where only the application's thread may wait for one.
-     * @param digests of a view, with or without system tables.
+     * @param views opens a view of the latest state; null in invoker mode, where only the application's thread may wait for a view.
+     * @param digests hashes a view, with or without system tables.
      */
     public DigestService(final Supplier<ReadView> views, final ToLongBiFunction<ReadView, Boolean> digests, final BooleanSupplier isLeader) {
         this.digests = digests;

@@ -8,24 +8,20 @@ import org.agrona.concurrent.NanoClock;
 import java.util.function.LongSupplier;
 
 /**
- * How a member serves the clients of other processes.
+ * The settings with which a member serves remote clients.
  *
- * @param memberId           of the member.
- * @param identity           of its cluster, 0 while there is none; asked on the Sequencer's thread.
- * @param channel            that it listens on.
- * @param streamId           that it listens on.
- * @param isSharedMemory     clients are inside the same media driver.
- * @param inFlightMax        requests that one client may leave unanswered.
- * @param connectionsMax     clients at once.
- * @param requestBytesMax    longest payload of a request.
- * @param responseTermLength bytes of a term buffer towards a client.
- * @param mtuLength          bytes of a datagram towards a client, or {@link io.cairn.engine.net.driver.Datagrams#BY_NETWORK}.
- * @param timeoutNs          silence after which a client counts as gone; half of it without reading does the same.
- * @param authenticator      null where everyone may come in.
- * @param tls                how the member uses TLS.
- * @param adminHandler       null where nothing is administered.
- * @param engineHandler      answers for the engine itself.
- * @param clock              monotonic.
+ * @param identity supplies the cluster id, or 0 before the bootstrap; called on the Sequencer thread.
+ * @param channel the Aeron channel on which the member listens for clients.
+ * @param isSharedMemory true if clients share the member's media driver.
+ * @param inFlightMax the maximum number of unanswered requests per client.
+ * @param connectionsMax the maximum number of authenticated connections.
+ * @param requestBytesMax the maximum length of a request's payload.
+ * @param responseTermLength the maximum term buffer length of a reply stream.
+ * @param mtuLength the datagram length for replies, or {@link io.cairn.engine.net.driver.Datagrams#BY_NETWORK}.
+ * @param timeoutNs how long a client may be silent before it is disconnected. A client that does not read gets half that time.
+ * @param authenticator verifies clients; null if no secret is required.
+ * @param adminHandler the application's handler for administrative requests; null if it has none.
+ * @param engineHandler the handler for administrative requests to the engine.
  */
 public record GatewaySettings(
     int memberId,

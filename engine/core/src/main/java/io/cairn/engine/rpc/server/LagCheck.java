@@ -7,23 +7,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Finds out whether this member keeps up with its cluster, for watches that wait at the end of its log. A follower cannot tell from its own commit
- * index, which stops with its log, so it asks the leader for a read index and sees whether it applies that in time. It does so only while watches
- * ask. Owner: the Sequencer's thread.
+ * Detects whether this member lags behind its cluster, for watches that wait at the end of its log. A follower cannot tell from its own commit index,
+ * which stalls when its log does. So it asks the leader for a read index, and checks that it applies that index in time. Checks run only while watch
+ * requests arrive. Owned by the Sequencer thread.
  */
 final class LagCheck {
     private static final long LAG_MAX_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
-    /** After this long without a watch, an unfinished check says nothing about the present. */
+    /** After this long without a watch request, an unfinished check is stale and is discarded. */
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(15);
 
     private final PipelinePositions positions;
     private boolean isChecking;
     private long beganNs;
     private long askedNs;
-    /** Positive while a read index is awaited. */
+    /** The ticket of the pending read index request; not positive if there is none. */
     private long ticket;
-    /** The read index; -1 until it is known. */
+    /** The read index that this member must apply, or -1 until it is known. */
     private long requiredIndex;
 
     LagCheck(final PipelinePositions positions, final long nowNs) {
@@ -32,8 +32,9 @@ final class LagCheck {
     }
 
     /**
-     * @param beginRead takes a ticket for a read index; not positive if that is impossible now.
-     * @return how far this member is behind and why, in one line; null if it keeps up or knows no leader.
+     * Returns a one-line description of this member's lag, or null if it keeps up or knows no leader.
+     *
+     * @param beginRead requests a read index and returns its ticket, which is not positive if the request is impossible now.
      */
     String lag(final MemberStatus status, final LongSupplier beginRead, final long nowNs) {
         isChecking &= status.leader() >= 0 && nowNs - askedNs < IDLE_NS;

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * The {@linkplain AdminReply#properties() properties} that a member reports with its status. Reads neither the state nor the disk. Owner: the
- * Sequencer's thread.
+ * Supplies the {@linkplain AdminReply#properties() properties} that a member reports with its status. It reads neither the state nor the disk. Owned
+ * by the Sequencer thread.
  */
 public final class MemberProperties implements Supplier<Map<String, String>> {
     private static final String[] SIZE_UNITS = {"", "k", "m", "g"};
@@ -50,12 +50,12 @@ public final class MemberProperties implements Supplier<Map<String, String>> {
         return properties;
     }
 
-    /** Paths, addresses and ports are expected to differ between members. */
+    /** Returns true for settings that are expected to differ between members: paths, addresses and ports. */
     private static boolean isLocal(final ConfigKey key) {
         return key == ConfigKeys.PROMETHEUS_PORT || key.type() == ValueType.TEXT && key != ConfigKeys.CLUSTER_PREFERRED_LEADERS;
     }
 
-    /** One spelling for each value, so that 1s does not differ from 1000ms. */
+    /** Normalizes a setting's value, so that 1s and 1000ms compare as equal. */
     private String canonical(final ConfigKey key) {
         final String written = configuration.text(key).strip().toLowerCase(Locale.ROOT);
         if (written.isEmpty() || !Character.isDigit(written.charAt(0))) {

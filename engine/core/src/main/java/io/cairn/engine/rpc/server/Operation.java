@@ -12,7 +12,9 @@ import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import org.agrona.DirectBuffer;
 
-/** The kinds of request that a remote client can make, each with the role that it needs. Whatever is not listed as less needs {@code admin}. */
+/**
+ * The kinds of request that a remote client can make, each with the role that it needs. An unrecognized administrative request needs {@code admin}.
+ */
 enum Operation {
     QUERY(TlsRole.READ, "queries"),
     COMMAND(TlsRole.WRITE, "commands"),
@@ -30,12 +32,12 @@ enum Operation {
         this.word = word;
     }
 
-    /** @param type of the ingress ring. Sessions and syncs are logged, so they count as commands. */
+    /** Classifies a request by its ingress ring type. Session requests and syncs are written to the log, so they count as commands. */
     static Operation ofRequest(final int type) {
         return type == IngressDescriptor.QUERY ? QUERY : COMMAND;
     }
 
-    /** Tells requests apart as {@link AdminServer} does. */
+    /** Classifies an administrative request. This must match the dispatch in {@link AdminServer}. */
     static Operation ofAdmin(final long context, final DirectBuffer body) {
         final int length = body.capacity();
         if (context != ClientMessage.TO_ENGINE) {
@@ -61,7 +63,7 @@ enum Operation {
         return role;
     }
 
-    /** @return one line for the client and the log. */
+    /** Returns the one-line denial message for the client and the log. */
     String denial(final String subject) {
         return CloseReason.PERMISSION_DENIED_TEXT + "the certificate " + subject + " lacks the role for " + word + "; use one with OU=" + role.word();
     }

@@ -12,8 +12,8 @@ import org.agrona.concurrent.ControlledMessageHandler;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Moves one client's replies from its ring to the network, as many in a message as fit a datagram. A longer reply is sent alone, straight from the
- * ring. Made by the {@link ReplyRingAllocator}; from then on the owner is the Sequencer's thread.
+ * Moves one client's replies from its ring to the network, batching as many as fit in a datagram. A longer reply is sent alone, straight from the
+ * ring. Created by the {@link ReplyRingAllocator}, and then owned by the Sequencer thread.
  */
 final class ReplyBatcher implements ControlledMessageHandler {
     private static final int REPLIES_LIMIT = 256;
@@ -46,22 +46,22 @@ final class ReplyBatcher implements ControlledMessageHandler {
         inFlight++;
     }
 
-    /** @return requests whose replies have not left the ring. */
+    /** Returns the number of accepted requests whose replies have not yet been read from the ring. */
     int inFlight() {
         return inFlight;
     }
 
-    /** @return whether replies have left the ring and wait for room in the stream. */
+    /** Returns true if a batch of replies has been read from the ring but is back pressured. */
     boolean hasUnsentReplies() {
         return frameLength > 0;
     }
 
-    /** @return whether a request was refused because this member is not the leader. */
+    /** Returns true if a request was refused because this member is not the leader. */
     boolean hasSeenNotLeader() {
         return hasSeenNotLeader;
     }
 
-    /** @return messages sent. */
+    /** Sends batches of replies, and returns the number of messages sent. */
     int sendReplies(final long timeNs) {
         nowNs = timeNs;
         int work = 0;

@@ -24,22 +24,22 @@ import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 /**
- * The stream from a member to one client. It always leads to the host that the client's own messages come from, so nobody can direct replies to a
- * third party. Nothing waits here: a message that cannot be sent is offered again by the caller. Owner: the Sequencer's thread.
+ * The reply stream from a member to one client. It always goes to the host that the client's messages come from, so a client cannot direct replies to
+ * a third party. No method blocks: the caller retries a message that could not be sent. Owned by the Sequencer thread.
  *
- * <p>Term buffers are allocated in full, so a client gets long ones only when it is admitted.
+ * <p>Term buffers are preallocated, so a client gets long ones only after it is admitted.
  */
 final class ReplyPublisher {
-    /** What the stream is for, which decides the length of its term buffers. */
+    /** What the stream is used for, which determines the length of its term buffers. */
     enum Purpose {
-        /** Telling the client that there is no room. */
+        /** Only tells the client that the member has no memory for it. */
         REFUSAL,
-        /** The handshake, and redirecting the client. */
+        /** Carries the handshake, and any redirect to the leader. */
         HANDSHAKE,
         REPLIES
     }
 
-    /** An eighth of it holds the longest list of members. */
+    /** Term length during the handshake. Aeron's message limit, an eighth of it, holds the longest member list. */
     private static final int HANDSHAKE_TERM_LENGTH = 1 << 18;
 
     private final Aeron aeron;
@@ -50,10 +50,10 @@ final class ReplyPublisher {
     private final PublicationSink frames = new PublicationSink();
     private final ClientMessage message = new ClientMessage();
     private Purpose purpose;
-    /** Of the publication that was requested; {@link Aeron#NULL_VALUE} once it is there. */
+    /** The registration id of the requested publication, or {@link Aeron#NULL_VALUE} if no request is pending. */
     private long registrationId = Aeron.NULL_VALUE;
     private ExclusivePublication publication;
-    /** Of the message that is being sent in parts: its type, 0 for none, and the bytes sent so far. */
+    /** For the message being sent in parts: its type, or 0 if there is none, and the bytes sent so far. */
     private int partedType;
     private int partedBytes;
     private boolean isBroken;
@@ -72,7 +72,7 @@ final class ReplyPublisher {
         lastSentNs = nowNs;
     }
 
-    /** Requests a publication, unless there is one for that purpose. The client reads its successor from the same subscription. */
+    /** Requests a publication for the purpose, unless there already is one. The client reads the old and the new one from the same subscription. */
     void open(final Purpose newPurpose) {
         if (purpose != newPurpose) {
             purpose = newPurpose;
@@ -89,7 +89,7 @@ final class ReplyPublisher {
         }
         final int port = sharesSocket && request.has(ClientMessage.FLAG_SHARED_SOCKET) ? request.sourcePort() : request.responsePort();
         final String endpoint = Endpoints.of(request.host(), port);
-        // A client that sends short datagrams may be behind a tunnel that the members are not behind.
+        // Do not exceed the client's MTU, because it may be behind a tunnel that the members are not behind.
         final int mtuLength = Math.min(Datagrams.length(settings.mtuLength(), endpoint), Math.max(Datagrams.LENGTH_MIN, request.image().mtuLength()));
         return builder.media(CommonContext.UDP_MEDIA).endpoint(endpoint).mtu(mtuLength)
             .alias(sharesSocket ? SharedSockets.replyAlias() : null).build();
@@ -104,7 +104,7 @@ final class ReplyPublisher {
         };
     }
 
-    /** Takes the requested publication from the driver, if it is ready. */
+    /** Switches to the requested publication once the driver has created it. */
     void poll() {
         if (registrationId == Aeron.NULL_VALUE) {
             return;
@@ -122,17 +122,17 @@ final class ReplyPublisher {
         }
     }
 
-    /** @return whether the publication that was requested last reaches the client. */
+    /** Returns true if the most recently requested publication is connected to the client. */
     boolean isConnected() {
         return registrationId == Aeron.NULL_VALUE && !isBroken && publication != null && publication.isConnected();
     }
 
-    /** @return whether nothing can be sent any more. */
+    /** Returns true if the publication has failed permanently. */
     boolean isBroken() {
         return isBroken;
     }
 
-    /** @return for how long the client has left no room for a message. */
+    /** Returns how long the stream has been back pressured, or 0 if it is not. */
     long blockedNs(final long nowNs) {
         return isBlocked ? nowNs - blockedSinceNs : 0;
     }
@@ -141,12 +141,12 @@ final class ReplyPublisher {
         return lastSentNs;
     }
 
-    /** @return the longest body that fits one datagram. */
+    /** Returns the length of the longest body that fits in one datagram. */
     int frameBytesMax() {
         return writer.frameBytesMax(publication);
     }
 
-    /** @return the longest body that this client can be sent, whole or in parts. */
+    /** Returns the length of the longest body that can be sent to this client, in one message or in parts. */
     int bodyBytesMax() {
         final int inParts = FrameDescriptor.computeMaxMessageLength(
             TransportChannels.termLength(settings.responseTermLength(), settings.mtuLength()));
@@ -161,17 +161,17 @@ final class ReplyPublisher {
         writer.encrypt(session);
     }
 
-    /** @return the current publication, for the frames of a TLS session. */
+    /** Returns a sink that sends TLS frames on the current publication. */
     FrameSink frames() {
         return frames.wrap(publication);
     }
 
-    /** @return true once anything has been sent with {@link #send}. */
+    /** Returns true once {@link #send} has sent anything. */
     boolean hasSent() {
         return hasSent;
     }
 
-    /** @return the next message, for the caller to fill in and {@link #send}. */
+    /** Starts a message, which the caller fills in and then sends with {@link #send}. */
     ClientMessage begin(final int type) {
         message.reset(type, request.connectionId());
         message.clusterId = settings.clusterId();
@@ -180,10 +180,11 @@ final class ReplyPublisher {
     }
 
     /**
-     * Sends the message that was begun last.
+     * Sends the message started by {@link #begin}, in parts if necessary.
      *
-     * @param length at most {@link #bodyBytesMax}.
-     * @return false if it was not sent, or only in part: the caller must begin it again with the same body, and it continues where it stopped.
+     * @param length the body's length, at most {@link #bodyBytesMax}.
+     * @return false if the message was not completely sent. The caller must then begin and send it again with the same body, and sending resumes
+     *     where it stopped.
      */
     boolean send(final DirectBuffer body, final int offset, final int length, final long nowNs) {
         final int partBytesMax = publication.maxMessageLength() - ClientCodec.PREFIX_LENGTH;
@@ -226,7 +227,7 @@ final class ReplyPublisher {
         return false;
     }
 
-    /** Cancels a request that is under way. @return the publication, which the caller must close or revoke; null if there is none. */
+    /** Cancels any pending publication request. Returns the current publication, which the caller must close or revoke, or null if there is none. */
     ExclusivePublication release() {
         if (registrationId != Aeron.NULL_VALUE && !aeron.isClosed()) {
             aeron.asyncRemovePublication(registrationId);

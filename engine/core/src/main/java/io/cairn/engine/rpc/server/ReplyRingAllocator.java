@@ -10,9 +10,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Allocates the reply rings of remote clients on a thread of its own, because that may take milliseconds or fail for lack of memory. The common pool
- * will not do: an application may block all of its threads in calls that wait for this very client. The queue holds at most one task for each
- * connection. Called by the Sequencer's thread.
+ * Allocates the reply rings of remote clients on a dedicated thread, because an allocation may take milliseconds or fail for lack of memory. The
+ * common pool would not work: an application may block all of its threads in calls that wait for this very client. The queue holds at most one task
+ * for each connection. Called by the Sequencer.
  */
 final class ReplyRingAllocator implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_S = 10;
@@ -31,12 +31,12 @@ final class ReplyRingAllocator implements AutoCloseable {
         thread.prestartCoreThread();
     }
 
-    /** @return completes with the client's batcher, which must be {@linkplain #release released}. */
+    /** Starts allocating a client's reply ring and batcher. The result must later be passed to {@link #release}. */
     CompletableFuture<ReplyBatcher> allocate(final ReplyPublisher publisher) {
         final int frameBytesMax = publisher.frameBytesMax();
         final int replyBytesMax = ReplyEntry.bodyBytesMax(publisher.bodyBytesMax());
         return CompletableFuture.supplyAsync(() -> {
-            // The frame first: if it cannot be allocated, nothing is registered.
+            // Allocate the frame first, so that a failure leaves no client registered.
             final UnsafeBuffer frame = ReplyBatcher.newFrame(frameBytesMax);
             return new ReplyBatcher(frame, registry.register(inFlightMax, replyBytesMax), publisher);
         }, thread);

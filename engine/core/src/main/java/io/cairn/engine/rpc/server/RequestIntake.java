@@ -10,9 +10,7 @@ import org.agrona.DirectBuffer;
 
 import java.util.function.BiConsumer;
 
-/**
- * Checks the requests in a client's message, and hands them to the Sequencer or refuses them with a status. Owner: the Sequencer's thread.
- */
+/** Validates the requests in a client's message, and passes each to the Sequencer or refuses it with a status. Owned by the Sequencer thread. */
 final class RequestIntake {
     private final GatewaySettings settings;
     private final BiConsumer<ClientConnection, String> onViolation;
@@ -27,21 +25,22 @@ final class RequestIntake {
         this.onViolation = onViolation;
     }
 
-    /** Called before the clients are polled. */
+    /** Sets the sink, shutdown flag and time for this duty cycle. Call it before polling the clients. */
     void beginCycle(final RequestSource.Sink to, final boolean stopping, final long timeNs) {
         sink = to;
         isStopping = stopping;
         nowNs = timeNs;
     }
 
-    /** @return what the Sequencer threw while it took a request, which must stop the node; otherwise null. */
+    /** Returns the exception that the Sequencer threw while accepting a request, or null if there was none. It must stop the node. */
     RuntimeException sinkFailure() {
         return sinkFailure;
     }
 
     /**
-     * @param position identifies the message.
-     * @return false if the message must be offered again. It then continues with the first request that was not taken.
+     * Processes the requests in one message, which {@code position} identifies.
+     *
+     * @return false if the message must be redelivered. Processing then resumes at the first request that was not accepted.
      */
     boolean onRequests(final ClientConnection client, final DirectBuffer body, final long position) {
         int at = client.resumeAt(position);
@@ -59,7 +58,7 @@ final class RequestIntake {
         return true;
     }
 
-    /** @return false if the request must be offered again. */
+    /** Validates one request and submits or refuses it. Returns false if it must be offered again later. */
     private boolean take(final ClientConnection client, final DirectBuffer body, final int at) {
         final int type = RequestEntry.type(body, at);
         final int flags = RequestEntry.flags(body, at);
@@ -91,7 +90,8 @@ final class RequestIntake {
             return true;
         }
         final int takenFlags = client.isLocal() ? IngressDescriptor.FLAG_LOCAL : flags;
-        // A new cluster logs its feature level right after its first commit. Session ids and sync entries depend on that entry.
+        // Wait for the leader's first commit. A new cluster logs its feature level right after it, and session ids and sync entries depend on that
+        // entry.
         final boolean needsCommit = type == IngressDescriptor.QUERY && !client.isReader() ||
             (type == IngressDescriptor.OPEN_SESSION || type == IngressDescriptor.KEEP_ALIVE_SESSION) &&
             sink.configuration().featureLevel() == FeatureLevel.BASE;

@@ -4,27 +4,26 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Which connection gives way to a newcomer when all places of those are taken that have not proven who they are yet. Whoever connects endlessly is
- * not to keep out clients that know the secret, and these need a few round trips to prove it:
- *
+ * Chooses which unauthenticated connection to evict when all their slots are taken. A flood of connections must not lock out legitimate clients,
+ * which need a few round trips to authenticate.
  * <ul>
- * <li>The address with the most places loses its oldest one. A client whose address has one place keeps it while another address has several.
- * <li>Between connections of one address, where nobody can tell who is who, each has {@link #FAIR_NS} before it gives way: enough to prove a secret.
- * Then there is one place after the other for newcomers, {@link #PLACES} in that time, and a client that found none comes again.
+ * <li>The address with the most slots loses its oldest connection. So a client whose address has one slot keeps it while another address has several.
+ * <li>Connections from one address cannot be told apart, so each gets {@link #FAIR_NS} to authenticate before it can be evicted. That admits
+ * {@link #PLACES} newcomers in each such period, and a client that finds no slot retries.
  * </ul>
  */
 final class UnauthenticatedClients {
-    /** Connections at once that have not proven who they are. */
+    /** Maximum number of unauthenticated connections. */
     static final int PLACES = 32;
 
     private static final long FAIR_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    /** TLS handshakes take milliseconds each, and run one after the other. */
+    /** TLS clients get longer to authenticate, because their handshakes take milliseconds each and run one at a time. */
     private static final long FAIR_TLS_NS = TimeUnit.SECONDS.toNanos(2);
 
     private UnauthenticatedClients() {
     }
 
-    /** @return how many of these have not proven who they are; of one address, or of all where that is null. */
+    /** Counts the unauthenticated connections from an address, or from all addresses if it is null. */
     static int count(final List<ClientConnection> clients, final String address) {
         int count = 0;
         for (int i = 0; i < clients.size(); i++) {
@@ -35,10 +34,10 @@ final class UnauthenticatedClients {
     }
 
     /**
-     * @param clients all of them, oldest first.
-     * @param address that the newcomer connects from.
-     * @param nowNs   monotonic time.
-     * @return number of the one that gives way; −1 where none does.
+     * Returns the index of the connection to evict, or -1 if none may be evicted.
+     *
+     * @param clients all connections, oldest first.
+     * @param address the address that the new client connects from.
      */
     static int givesWay(final List<ClientConnection> clients, final String address, final long nowNs) {
         int found = -1;

@@ -20,13 +20,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Holds versions for clients of other processes, and answers what they ask of them. A thread does it that is there while there is something to do
- * or to hold, so that no reader takes time from the threads that commit.
+ * Pins versions (consistent views) for remote iterators and backups, and runs their queries. It uses its own thread, which exists only while there is
+ * work or a pinned version, so readers take no time from the threads that commit.
  *
- * <p>A version keeps pages from being used again. There are {@value #VERSIONS_MAX} at most, {@value #CLIENT_VERSIONS_MAX} for each client.
- * One that nobody asks for {@value #IDLE_S} seconds is let go: a client that lives asks before that.
+ * <p>A pinned version prevents pages from being reused, so there are at most {@value #VERSIONS_MAX}, and {@value #CLIENT_VERSIONS_MAX} per client. A
+ * version that is unused for {@value #IDLE_S} seconds is released; a live client sends keep-alives more often than that.
  *
- * <p>Thread safe; the versions belong to the thread.
+ * <p>Thread-safe. Only the service's thread touches the versions.
  */
 public final class VersionService implements AutoCloseable {
     private static final int VERSIONS_MAX = 128;
@@ -40,15 +40,15 @@ public final class VersionService implements AutoCloseable {
     private final Supplier<ReadView> views;
     private final Version.Source snapshots;
     private final LongSupplier appliedIndex;
-    /** Unpredictable, because the id is all that a client needs to read a version. */
+    /** Version ids must be unpredictable, because the id is all that a client needs to read a version. */
     private final SecureRandom ids = new SecureRandom();
     private final Map<Long, Held> versions = new HashMap<>();
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, VersionService::newThread);
 
     /**
-     * @param views        of the newest state.
-     * @param snapshots    opens a backup session; if it throws, the client is sent to another member.
-     * @param appliedIndex last entry that a new view includes at least.
+     * @param views opens a view of the latest state.
+     * @param snapshots opens a backup session; if it throws, the client is sent to another member.
+     * @param appliedIndex supplies the applied index, which any new view includes.
      */
     public VersionService(final Supplier<ReadView> views, final Version.Source snapshots, final LongSupplier appliedIndex) {
         this.views = views;
@@ -64,7 +64,7 @@ public final class VersionService implements AutoCloseable {
         return thread;
     }
 
-    /** A version, and when somebody asked for it last. */
+    /** A pinned version, its owner, and the time of its last use. */
     private static final class Held {
         private final Version version;
         private final int kind;
@@ -79,11 +79,11 @@ public final class VersionService implements AutoCloseable {
     }
 
     /**
-     * Answer, soon.
+     * Queues a request for the service's thread.
      *
-     * @param request of a client; null where its bytes were none.
-     * @param client  tells it from other clients.
-     * @param answer  called once, on any thread.
+     * @param request the request, or null if it was malformed.
+     * @param client identifies the client, for the per-client limit.
+     * @param answer called once, on any thread.
      */
     public void ask(final VersionRequest request, final String client, final Consumer<byte[]> answer) {
         if (request == null || executor.getQueue().size() > QUESTIONS_MAX) {
@@ -162,7 +162,7 @@ public final class VersionService implements AutoCloseable {
         }, IDLE_S / 2, TimeUnit.SECONDS);
     }
 
-    /** Every version is let go, and nothing is answered any more. */
+    /** Releases all versions and stops serving requests. */
     @Override
     public void close() {
         boolean isInterrupted = Thread.interrupted();
@@ -174,7 +174,7 @@ public final class VersionService implements AutoCloseable {
         } catch (final InterruptedException ex) {
             isInterrupted = true;
         } catch (final ExecutionException | TimeoutException ex) {
-            // The views that are left stay readable, and go with the process.
+            // Any remaining views stay pinned until the process exits.
         }
         executor.shutdownNow();
         if (isInterrupted) {
