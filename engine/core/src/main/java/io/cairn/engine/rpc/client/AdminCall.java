@@ -5,9 +5,7 @@ import io.cairn.engine.rpc.protocol.AdminFrames;
 
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A connection to one member for one question. Owner: the thread of the client's network; anybody may wait for the answer.
- */
+/** One administrative request to one member, over its own connection. Owned by the client's network thread; any thread may wait for the answer. */
 final class AdminCall implements ClientTask {
     private final RemoteAgent agent;
     private final String target;
@@ -19,8 +17,8 @@ final class AdminCall implements ClientTask {
     private String explanation;
 
     /**
-     * @param context      whom it is for.
-     * @param isOwnCluster whether the member must belong to the client's cluster.
+     * @param context {@link ClientMessage#TO_APPLICATION} or {@link ClientMessage#TO_ENGINE}.
+     * @param isOwnCluster true if the member must belong to the client's cluster.
      */
     AdminCall(
         final RemoteAgent agent, final String target, final long context, final byte[] request, final boolean isOwnCluster, final long deadlineNs) {
@@ -37,9 +35,7 @@ final class AdminCall implements ClientTask {
         return answer;
     }
 
-    /**
-     * A target that is no address fails this call alone, and not the thread that works for everybody.
-     */
+    /** Catches exceptions, so that an invalid target fails only this call and not the shared network thread. */
     @Override
     public int doWork(final long nowNs) {
         try {
@@ -78,7 +74,9 @@ final class AdminCall implements ClientTask {
         return work;
     }
 
-    /** What was sent may have been done: asking again is for who knows what it means. */
+    /**
+     * Handles a lost connection. A request that was already sent may have taken effect, so the call fails and the caller decides whether to retry.
+     */
     private void onLost(final boolean isFinal) {
         explanation = channel.connection().explanation();
         if (channel.isWaiting() || isFinal) {
@@ -99,7 +97,7 @@ final class AdminCall implements ClientTask {
         return answer.isDone();
     }
 
-    /** Any thread. */
+    /** Fails the call because the client is closed. Any thread may call this. */
     void refuse() {
         answer.completeExceptionally(new EngineException("the client is closed"));
     }

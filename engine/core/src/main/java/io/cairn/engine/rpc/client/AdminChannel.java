@@ -8,9 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * One request at a time to one member, and its reply. It connects again after a pause. Owner: the thread of the client's network.
+ * Sends administrative requests to one member, one at a time, and receives their replies. After a connection is dropped, it reconnects following a
+ * pause. Owned by the client's network thread.
  *
- * @param <R> a decoded reply.
+ * @param <R> the type of a decoded reply.
  */
 final class AdminChannel<R> implements MemberConnection.Listener {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -26,8 +27,8 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     private R reply;
 
     /**
-     * @param context which handler of the member gets the requests.
-     * @param decoder must not return null, nor keep the buffer.
+     * @param context selects the member's handler: the engine's or the application's.
+     * @param decoder decodes a reply. It must not return null or keep the buffer.
      */
     AdminChannel(final RemoteAgent agent, final String target, final long context, final Function<UnsafeBuffer, R> decoder) {
         this.agent = agent;
@@ -36,7 +37,10 @@ final class AdminChannel<R> implements MemberConnection.Listener {
         this.decoder = decoder;
     }
 
-    /** Connects if it is time to, and receives. A caller that then finds no reply and a {@linkplain #isClosed() closed} connection leaves it. */
+    /**
+     * Connects if necessary, and polls for a reply. If there is no reply and the connection {@linkplain #isClosed() is closed}, the caller must drop
+     * it.
+     */
     int doWork(final long nowNs) {
         if (connection == null && !(isPaused && nowNs - leftNs < PAUSE_NS)) {
             isPaused = false;
@@ -49,13 +53,13 @@ final class AdminChannel<R> implements MemberConnection.Listener {
         return work;
     }
 
-    /** @return false if the request must be sent again later. */
+    /** Tries to send a request. Returns false if it must be sent again later. */
     boolean send(final byte[] request) {
         isWaiting = connection.send(ClientMessage.ADMIN, context, new UnsafeBuffer(request), 0, request.length);
         return isWaiting;
     }
 
-    /** @return null while none has arrived. */
+    /** Removes and returns the reply, or null if none has arrived. */
     R takeReply() {
         final R taken = reply;
         reply = null;
@@ -63,7 +67,7 @@ final class AdminChannel<R> implements MemberConnection.Listener {
         return taken;
     }
 
-    /** A request was sent and its reply was not taken yet. */
+    /** Returns true if a request has been sent and its reply has not been taken yet. */
     boolean isWaiting() {
         return isWaiting;
     }
@@ -80,22 +84,22 @@ final class AdminChannel<R> implements MemberConnection.Listener {
         return connection != null && connection.isClosed();
     }
 
-    /** Of a closed connection: connecting again would end the same way. */
+    /** Returns true if the closed connection was rejected for a reason that reconnecting would not fix. */
     boolean isRejected() {
         return CloseReason.isFinal(connection.closeReason()) || connection.closeReason() == CloseReason.VIOLATION || isDenied();
     }
 
-    /** Of a closed connection: the client's certificate lacks the role for the request. */
+    /** Returns true if the connection was closed because the client's certificate lacks the role for the request. */
     boolean isDenied() {
         return connection.closeReason() == CloseReason.PERMISSION_DENIED;
     }
 
-    /** @return null between two connections, and while the client has no network. */
+    /** Returns the current connection, or null between connections and while the client has no network. */
     MemberConnection connection() {
         return connection;
     }
 
-    /** Gives up the connection and its request; the next one is opened after a pause. */
+    /** Drops the connection and its request. The next connection is opened after a pause. */
     void leave(final long nowNs) {
         close();
         isPaused = true;

@@ -15,26 +15,27 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One watch: its position, the entries that wait for its reader, and the members that could not serve it. All members commit the same entries at the
- * same indices, so any of them continues it without a gap or a repetition. A member of another history is never used.
+ * The state of one watch: its position, the entries buffered for its reader, and the members that failed to serve it. All members commit the same
+ * entries at the same indexes, so any of them can continue the watch without gaps or duplicates. A member of another history is never used. A full
+ * buffer only excludes this watch from the next requests.
  *
- * <p>Owner: the client's thread, except for the methods marked as the reader's. A full buffer only takes this watch out of the next requests.
+ * <p>Owned by the client's network thread, except for the methods that the reader (the application's thread) calls.
  */
 final class ChangeFeed {
     private static final long DRIVEN_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** The member that it reads from; null while it moves to another. */
+    /** The member that this watch reads from, or null while it moves to another. */
     MemberWatches member;
-    /** Where it moves to, and when. */
+    /** The member that this watch is moving to, and the time at which it moves. */
     String target;
     long moveNs;
-    /** Whether its last reply reached the end of the member's log. */
+    /** True if the last reply reached the end of the member's log. */
     boolean isCaughtUp;
-    /** Whether the member's outstanding long poll includes it. */
+    /** True if the member's outstanding long poll includes this watch. */
     boolean isInTail;
-    /** A shared request was refused, perhaps because of another watch, so the next one is not shared. */
+    /** True if the next request must not be shared. A shared request was refused, and another watch may have been the cause. */
     boolean isAlone;
-    /** Number of the last catch-up request that included it. */
+    /** The number of the last catch-up request that served this watch, for round-robin scheduling. */
     long turn;
 
     private final Watches watches;
@@ -42,9 +43,9 @@ final class ChangeFeed {
     private final Queue<WatchedEntry> ready = new ConcurrentLinkedQueue<>();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong historyId = new AtomicLong();
-    /** The members that could not serve it since one last did, or since the first refusal. */
+    /** The members that have failed to serve this watch since its last successful reply, or since its first refusal. */
     private final Set<String> skipped = new HashSet<>();
-    /** Their most definite reason; null if none was definite. */
+    /** The most definite refusal from the skipped members, or null if none refused. */
     private ChangesReply refusal;
     private boolean isLagging;
     private long laggingSinceNs;
@@ -56,7 +57,7 @@ final class ChangeFeed {
     private volatile boolean isEnded;
     private volatile boolean isOver;
     private volatile ChangesReply failure;
-    /** Of a member that was skipped since the last reply; 0 if none was. */
+    /** The history id of a member that was skipped for having another history since the last reply, or 0 if there was none. */
     private volatile long otherHistoryId;
     private volatile Thread waiter;
 
@@ -66,19 +67,19 @@ final class ChangeFeed {
         nextIndex = fromIndex;
     }
 
-    /** Reader: starts the requests. */
+    /** Starts fetching entries. Called by the reader. */
     void start(final boolean withDetails) {
         wantsDetails = withDetails;
         isStarted = true;
         watches.wake();
     }
 
-    /** Reader, before {@link #start}. */
+    /** Sets the history that the watch must read from. Called by the reader, before {@link #start}. */
     void requireHistory(final long required) {
         historyId.set(required);
     }
 
-    /** Reader: @return the next entry, or null. */
+    /** Removes and returns the next buffered entry, or null if there is none. Called by the reader. */
     WatchedEntry take() {
         final WatchedEntry entry = ready.poll();
         if (entry != null && bufferedBytes.addAndGet(-entry.sizeBytes()) <= watches.bufferBytes() / 2 && isFull) {
@@ -88,7 +89,7 @@ final class ChangeFeed {
         return entry;
     }
 
-    /** Reader: parks until there is an entry, or briefly if this thread has to run the network itself. */
+    /** Parks the reader until an entry arrives or the timeout passes. Parks only briefly if the reader's thread must run the network itself. */
     void await(final long timeoutNs) {
         waiter = Thread.currentThread();
         if (ready.isEmpty() && !isOver) {
@@ -97,24 +98,24 @@ final class ChangeFeed {
         waiter = null;
     }
 
-    /** Reader: no more is wanted. */
+    /** Cancels the watch and discards its buffered entries. Called by the reader. */
     void end() {
         isEnded = true;
         ready.clear();
         watches.wake();
     }
 
-    /** Reader: @return true once nothing more is added. */
+    /** Returns true once no more entries will be added. Called by the reader. */
     boolean isOver() {
         return isOver;
     }
 
-    /** Reader: @return why it is over; null if the client was closed. */
+    /** Returns the reply that ended the watch, or null if the client was closed. Called by the reader. */
     ChangesReply failure() {
         return failure;
     }
 
-    /** Reader: the exception for a {@link #failure} other than compaction. */
+    /** Creates the exception for a {@link #failure} other than compaction. Called by the reader. */
     EngineException exception() {
         if (failure.code() == ChangesReply.LAGGING) {
             return new EngineException("no reachable member is up to date for this change stream: " + failure.text() +
@@ -126,12 +127,12 @@ final class ChangeFeed {
         return new EngineException("no member shows its changes to this client: " + failure.text());
     }
 
-    /** Any thread. */
+    /** Any thread may call this. */
     long nextIndex() {
         return nextIndex;
     }
 
-    /** Any thread. */
+    /** Any thread may call this. */
     long historyId() {
         return historyId.get();
     }
@@ -152,23 +153,23 @@ final class ChangeFeed {
         return isOver || isEnded;
     }
 
-    /** The first member decides the history, unless the reader has. */
+    /** Binds the watch to the first member's history, unless the reader has already chosen one. */
     void bind(final long memberHistoryId) {
         historyId.compareAndSet(0, memberHistoryId);
     }
 
-    /** @return whether to request more for it. If not, the reader wakes the client's thread once it has made room. */
+    /** Returns true if the buffer has room for another request. If not, the reader wakes the network thread once it has made room. */
     boolean hasRoom() {
         if (bufferedBytes.get() <= watches.bufferBytes() / 2) {
             return true;
         }
         isCaughtUp = false;
         isFull = true;
-        // The reader may have made room before it could see the flag.
+        // Check again, because the reader may have made room before it could see the flag.
         return bufferedBytes.get() <= watches.bufferBytes() / 2;
     }
 
-    /** @return false if the buffer is full; the entry is then requested again. One that was added before is ignored. */
+    /** Buffers an entry, ignoring duplicates. Returns false if the buffer is full; the entry is then requested again later. */
     boolean offer(final WatchedEntry entry) {
         if (entry.index() < nextIndex) {
             return true;
@@ -184,7 +185,7 @@ final class ChangeFeed {
         return true;
     }
 
-    /** No selected entry before this index remains to be added. */
+    /** Advances the position. All selected entries before {@code index} must already have been added. */
     void advance(final long index) {
         if (index > nextIndex && !isDone()) {
             nextIndex = index;
@@ -210,15 +211,15 @@ final class ChangeFeed {
     }
 
     /**
-     * A member cannot serve this watch. One member does not speak for the others, so the watch fails only when all have been tried: at once if one
-     * has refused it, and after the timeout if one lags. It outlasts members that are down or have no leader.
+     * Records that a member cannot serve this watch. Another member still might, so the watch fails only after all have been tried: immediately if
+     * one refused it, or after the timeout if one lags. Members that are merely down or leaderless never fail it.
      *
-     * @param why null for no definite reason.
-     * @return whether all members have been tried.
+     * @param why the member's refusal, or null if it gave no definite reason.
+     * @return true if all members have been tried.
      */
     boolean skip(final String failed, final ChangesReply why, final List<String> targets, final long timeoutNs, final long nowNs) {
         if (refusal == null && why != null && why.code() != ChangesReply.LAGGING) {
-            // Members that were down before the first refusal may be back.
+            // This is the first refusal, so retry the members skipped earlier. They were down and may be back.
             skipped.clear();
         }
         skipped.add(failed);
@@ -237,7 +238,7 @@ final class ChangeFeed {
         return isAll;
     }
 
-    /** Any thread. */
+    /** Ends the watch and wakes its reader. Any thread may call this. */
     void close() {
         isOver = true;
         LockSupport.unpark(waiter);

@@ -1,18 +1,16 @@
 package io.cairn.engine.rpc.client;
 
-/**
- * Something that this client has to say to a member or more. Owner: the thread of the client's network.
- */
+/** An exchange with one or more members that the client's network thread drives until it is done. */
 interface ClientTask {
-    /** @return amount of work done. */
+    /** Advances the task, and returns the amount of work done. */
     int doWork(long nowNs);
 
-    /** @return true when it is over. */
+    /** Returns true once the task has finished and can be closed. */
     boolean isDone();
 
-    /** The network is made anew: what it carried is lost. */
+    /** Called when the media driver or Aeron client has failed, which ends all connections. */
     void onNetworkLost();
 
-    /** Say goodbye, and tell who waits. */
+    /** Closes the task's connections and releases any waiting caller. */
     void close();
 }

@@ -6,15 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 
-/** The error for endpoints that belong to different clusters. */
+/** Formats the error that a client reports when its endpoints belong to different clusters. */
 public final class ClusterConflict {
     private ClusterConflict() {
     }
 
-    /**
-     * @param clusterIds by endpoint.
-     * @return the error in one line; null if there is at most one cluster.
-     */
+    /** Returns a one-line error for the given cluster ids by endpoint, or null if they name at most one cluster. */
     public static String describe(final Map<String, Long> clusterIds) {
         final Map<Long, List<String>> endpoints = new LinkedHashMap<>();
         clusterIds.forEach((endpoint, id) -> endpoints.computeIfAbsent(id, any -> new ArrayList<>()).add(endpoint));

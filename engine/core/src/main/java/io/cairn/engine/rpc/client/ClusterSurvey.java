@@ -11,24 +11,27 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides which cluster a client uses, by connecting to all endpoints at once and comparing their cluster ids. It runs when the client connects, and
- * again when the client meets a member of another cluster. Owner: the client's thread.
- *
+ * again when the client meets a member of another cluster. Owned by the client's network thread.
  * <ul>
- * <li>If all that answer have one id, the client uses that cluster. So it follows a restore or recovery once the old members are stopped.
- * <li>If they have several, the client stays with its cluster if that is among them, and otherwise uses none.
+ * <li>If all responding members have the same id, the client uses that cluster. So it follows a restore or recovery once the old members are stopped.
+ * <li>If the ids differ, the client keeps its current cluster if that is among them, and otherwise uses none.
  * </ul>
  */
 public final class ClusterSurvey implements MemberConnection.Listener {
-    /** How long to wait for an endpoint that a member has listed as one of its own. Any other is awaited until its connection fails. */
+    /**
+     * How long to wait for an endpoint that a responding member lists in its own cluster. Other endpoints are awaited until their connection fails.
+     */
     private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long CONFLICT_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
-    /** If the other cluster is not met again for this long, it is no longer given as the cause of a failure. */
+    /** A conflict stops being reported as the cause of failures if the other cluster is not met again for this long. */
     private static final long CONFLICT_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * @param isAdmitted  whether any member has accepted this client.
-     * @param explanation why none has.
-     * @param conflict    the error if the endpoints belong to different clusters; otherwise null.
+     * The outcome of a survey.
+     *
+     * @param isAdmitted true if any member accepted this client.
+     * @param explanation the reason, if no member accepted it.
+     * @param conflict the error if the endpoints belong to different clusters, otherwise null.
      */
     public record Result(boolean isAdmitted, String explanation, String conflict) {
     }
@@ -39,9 +42,9 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     private final Map<String, Long> clusterIds = new TreeMap<>();
     private final List<CompletableFuture<Result>> waiting = new ArrayList<>();
     private boolean isRunning;
-    /** A client that only administers single members needs no survey. */
+    /** True once the client uses the cluster. A client that only administers single members needs no survey. */
     private boolean isWanted;
-    /** The first probe that found a cluster. */
+    /** The first probe connection that reported a cluster id. */
     private MemberConnection first;
     private long firstNs;
     private boolean isAdmitted;
@@ -55,23 +58,23 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         this.view = view;
     }
 
-    /** @param deadlineNs after which an endpoint that has not answered counts as down. */
+    /** Requests a survey. An endpoint that has not answered by {@code deadlineNs} counts as down. */
     void request(final CompletableFuture<Result> result, final long deadlineNs) {
         this.deadlineNs = deadlineNs;
         waiting.add(result);
     }
 
-    /** @return whether the member of this open connection belongs to the client's cluster. */
+    /** Returns true if the member on this open connection belongs to the client's cluster. */
     boolean admits(final MemberConnection connection) {
         return connection.historyId() == view.clusterId();
     }
 
-    /** @return whether a member that is not {@linkplain #admits admitted} may be after the survey that is running or due. */
+    /** Returns true if a survey is running or due, which may change the result of {@link #admits}. */
     boolean isPending(final long nowNs) {
         return isRunning || isDue(nowNs);
     }
 
-    /** The client has begun to use the cluster. */
+    /** Enables automatic surveys, because the client has started to use the cluster. */
     void want() {
         isWanted = true;
     }
@@ -80,7 +83,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         return isWanted && view.isSurveyDue() && (conflict == null || nowNs - endedNs > CONFLICT_PAUSE_NS);
     }
 
-    /** @return the error if the last survey found different clusters; otherwise null. Any thread. */
+    /** Returns the error if the last survey found different clusters, otherwise null. Any thread may call this. */
     String conflict() {
         return conflict;
     }
@@ -137,7 +140,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         isAdmitted |= probe.isOpen();
         if (!probe.isOpen()) {
             agent.onRefused(probe);
-            // A reason says more than silence.
+            // Prefer a member's stated reason to a timeout.
             explanation = explanation == null || explanation.endsWith(RemoteAgent.SILENCE) ? probe.explanation() : explanation;
         }
         if (probe.members() != null && probe.historyId() != 0 && !view.isFixed()) {
@@ -182,7 +185,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         waiting.clear();
     }
 
-    /** Abandons the survey that is running; it begins again if it is still needed. */
+    /** Abandons the running survey. It restarts if it is still needed. */
     void onNetworkLost() {
         probes.forEach(MemberConnection::close);
         probes.clear();

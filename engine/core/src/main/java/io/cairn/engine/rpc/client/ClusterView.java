@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What a client knows of its cluster: where it was told that members are, where members say that members are, and who leads. Owner: the thread of the
- * client; any may read {@link #targets()}.
+ * What a client knows about its cluster: the configured endpoints, the endpoints that members have reported, and the leader. Owned by the client's
+ * network thread; any thread may call {@link #targets()}.
  */
 final class ClusterView {
     private final RemoteSettings settings;
@@ -25,17 +25,17 @@ final class ClusterView {
         targets = List.copyOf(settings.targets());
     }
 
-    /** @return the cluster that this client uses; 0 until a {@link ClusterSurvey} has chosen one. */
+    /** Returns the id of the cluster that this client uses, or 0 until a {@link ClusterSurvey} has chosen one. */
     long clusterId() {
         return clusterId;
     }
 
-    /** @return whether the application has named the cluster, so that members of any other refuse this client. */
+    /** Returns true if the application configured a cluster id, so that members of other clusters refuse this client. */
     boolean isFixed() {
         return settings.clusterId() != 0;
     }
 
-    /** @return whether a member of another cluster was met since the last survey. */
+    /** Returns true if the client has met a member of another cluster since the last survey. */
     boolean isSurveyDue() {
         return isSurveyDue;
     }
@@ -46,11 +46,7 @@ final class ClusterView {
         isSurveyDue = false;
     }
 
-    /**
-     * Takes a member's list of members, unless it belongs to another cluster.
-     *
-     * @return false if it does.
-     */
+    /** Adopts the member list that a member sent. Returns false, and ignores the list, if that member belongs to another cluster. */
     boolean learn(final long ofCluster, final Map<Integer, String> members) {
         if (ofCluster != clusterId) {
             isSurveyDue |= ofCluster != 0 && !isFixed();
@@ -76,32 +72,32 @@ final class ClusterView {
         leaderId = id;
     }
 
-    /** @return mask of the members whose address is known. */
+    /** Returns the bit set of the members whose address is known. */
     long members() {
         return members;
     }
 
-    /** @return the member's bit; 0 for an id that no member can have. */
+    /** Returns the member's bit in a bit set, or 0 if the id is out of range. */
     static long maskOf(final int id) {
         return id >= 0 && id < Long.SIZE ? 1L << id : 0;
     }
 
-    /** @return the member that the cluster knows by this address, or −1. */
+    /** Returns the id of the member with this endpoint, or -1 if there is none. */
     int idOf(final String target) {
         return endpoints.keySet().stream().filter(id -> targetOf(id).equals(target)).findFirst().orElse(-1);
     }
 
-    /** @return where a member is, or empty. */
+    /** Returns the member's endpoint, or an empty string if it is unknown. */
     String targetOf(final int id) {
         return settings.isSharedMemory() ? Integer.toString(id) : endpoints.getOrDefault(id, "");
     }
 
-    /** @return where the leader is, or empty. */
+    /** Returns the leader's endpoint, or an empty string if it is unknown. */
     String leader() {
         return leaderId < 0 ? "" : targetOf(leaderId);
     }
 
-    /** @return everywhere that a member may be. */
+    /** Returns all endpoints at which a member may be: the configured ones, then the reported ones. */
     List<String> targets() {
         return targets;
     }

@@ -20,8 +20,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /**
- * The two Aeron streams of a connection to a member: requests out, replies in. With an embedded driver both use {@linkplain SharedSockets one
- * socket}. Owner: the thread of the client.
+ * The two Aeron streams of a connection to a member: a publication for requests and a subscription for replies. With an embedded driver, both use
+ * {@linkplain SharedSockets one socket}. Owned by the client's network thread.
  */
 final class ConnectionStreams {
     private static final int STREAM_FIRST = 1 << 30;
@@ -33,7 +33,7 @@ final class ConnectionStreams {
     private final boolean sharesSocket;
     private final RemoteSettings settings;
     private final int responseStream;
-    /** Null over shared memory, and until the streams are requested. */
+    /** The member's address. Null over shared memory, and until the streams are requested. */
     private InetSocketAddress member;
     private long subscriptionId = Aeron.NULL_VALUE;
     private long publicationId = Aeron.NULL_VALUE;
@@ -49,7 +49,7 @@ final class ConnectionStreams {
         responseStream = STREAM_FIRST | (int)connectionId & STREAM_FIRST - 1;
     }
 
-    /** @param place ADDRESS:PORT of the member, or its number over shared memory. */
+    /** Asks the driver for both streams, without blocking. {@code place} is the member's ADDRESS:PORT, or its id over shared memory. */
     void request(final String place) throws IOException {
         final ChannelUriStringBuilder requests = new ChannelUriStringBuilder()
             .termLength(TransportChannels.termLength(settings.termLength(), settings.mtuLength()))
@@ -60,17 +60,17 @@ final class ConnectionStreams {
                 requests.media(CommonContext.IPC_MEDIA).mtu(settings.mtuLength()).build(), TransportChannels.clientStream(Integer.parseInt(place)));
             return;
         }
-        // The host is an address, so no name server is asked.
+        // The host is a literal address, so this does no DNS lookup.
         final InetAddress host = InetAddress.getByName(Endpoints.host(place));
         member = new InetSocketAddress(host, Endpoints.port(place));
-        // One spelling for each address: the driver makes an endpoint for each spelling, and a shared socket has one for each address.
+        // Normalize the address. The driver creates an endpoint for each spelling, but a shared socket allows only one for each address.
         requests.media(CommonContext.UDP_MEDIA).endpoint(Endpoints.of(host.getHostAddress(), member.getPort()))
             .mtu(Datagrams.length(settings.mtuLength(), host)).alias(sharesSocket ? SharedSockets.requestAlias(host) : null);
         subscriptionId = aeron.asyncAddSubscription(sharesSocket ? SharedSockets.replyChannel(host) : separateReplyChannel(), responseStream);
         publicationId = aeron.asyncAddExclusivePublication(TransportChannels.withDrawnSession(requests.build()), TransportChannels.CLIENT_STREAM);
     }
 
-    /** Any port of the local address from which the member is reached. */
+    /** Returns a reply channel with an ephemeral port, on the local address that routes to the member. */
     private String separateReplyChannel() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(member);
@@ -83,7 +83,7 @@ final class ConnectionStreams {
         return publicationId != Aeron.NULL_VALUE;
     }
 
-    /** Takes from the driver what is ready; throws if the driver refused. */
+    /** Picks up the streams that the driver has created. Throws if the driver refused one. */
     void poll() {
         if (subscription == null) {
             subscription = aeron.getSubscription(subscriptionId);
@@ -97,17 +97,17 @@ final class ConnectionStreams {
         return subscription != null && publication != null && publication.isConnected() && responsePort() >= 0;
     }
 
-    /** @return null until the driver has made it. */
+    /** Returns the reply subscription, or null until the driver has created it. */
     Subscription subscription() {
         return subscription;
     }
 
-    /** @return null until the driver has made it. */
+    /** Returns the request publication, or null until the driver has created it. */
     ExclusivePublication publication() {
         return publication;
     }
 
-    /** @return true if the member is running, but has no slot for this stream yet. */
+    /** Returns true if the member is running but has no slot for this stream yet. */
     boolean isMemberBusy() {
         return pending != null && member != null && pending.isBusy(member);
     }
@@ -120,7 +120,7 @@ final class ConnectionStreams {
         return responseStream;
     }
 
-    /** @return the local port, 0 over shared memory, or -1 while it is not known. */
+    /** Returns the local port for replies: 0 over shared memory, or -1 while it is not known. */
     int responsePort() {
         if (settings.isSharedMemory()) {
             return 0;
@@ -133,7 +133,7 @@ final class ConnectionStreams {
         return Integer.parseInt(endpoint.substring(endpoint.lastIndexOf(':') + 1));
     }
 
-    /** @return cause and remedy if the path to the member was found to drop long datagrams since that time; otherwise null. */
+    /** Returns the cause and remedy if the path to the member was found to drop long datagrams after {@code sinceNs}, otherwise null. */
     String pathFault(final long sinceNs) {
         return pathFaults == null || member == null ? null : pathFaults.find(member, sinceNs);
     }

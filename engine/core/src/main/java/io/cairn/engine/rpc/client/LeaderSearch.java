@@ -8,24 +8,24 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides which member one link is connected to. It follows the leader that {@link Standbys} name. Without such news it tries the leader that was
- * named last, otherwise every address in turn, with exponential backoff between rounds. Owner: the client's thread.
+ * Chooses the member that one link connects to. It follows the leader that the {@link Standbys} report. Without such a report it tries the last known
+ * leader, and otherwise every address in turn, with exponential backoff between rounds. Owned by the client's network thread.
  *
- * <p>A link that only reads takes any member. Its queries can be repeated anywhere, so it leaves a silent member long before the liveness timeout,
- * and then avoids it for a while. Each time that brings no reply, it waits twice as long for the next member.
+ * <p>A read-only link accepts any member. Its queries can be retried anywhere, so it leaves a silent member long before the liveness timeout, and
+ * then avoids that member for a while. Each switch that brings no reply doubles the wait for the next member.
  */
 final class LeaderSearch {
     private static final long PAUSE_FIRST_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int SHIFT_MAX = 6;
-    /** A link wants standby connections after so many replies, or so long after its first connection. */
+    /** A link asks for standby connections after this many replies, or {@code STANDBY_NS} after its first connection. */
     private static final int STANDBY_REPLIES = 16;
     private static final long STANDBY_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** A reader waits for this share of the liveness timeout, and for two of the member's heartbeats at least. */
+    /** A read-only link leaves a member that is silent for a fifth of the liveness timeout, but for no less than two heartbeat intervals. */
     private static final int SILENCE_SHARE = 5;
     private static final long SILENCE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(400);
     private static final long AVOID_NS = TimeUnit.SECONDS.toNanos(2);
-    /** A longer time between two duty cycles is a pause of the client, and says nothing about the member. */
+    /** The most that one duty cycle adds to a member's silence. A longer gap means that the client itself was paused. */
     private static final long CYCLE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final RemoteAgent agent;
@@ -38,17 +38,17 @@ final class LeaderSearch {
     private String lastFailed = "";
     private long notBeforeNs;
     private boolean pausing;
-    /** Of the present connection; −1 without one, or while it is not known. */
+    /** The member of the current connection, or -1 if there is none or its id is unknown. */
     private int memberId = -1;
     private long historyId;
-    /** Highest term of that history whose leader was followed. */
+    /** The highest term, within {@code historyId}, whose leader this link has followed. */
     private long term;
     private boolean wasConnected;
     private long firstConnectedNs;
     private long replyCount;
     private long watchedNs;
     private long silentNs;
-    /** Members that were left for their silence since the last reply. */
+    /** How many members this link has left for being silent since its last reply. */
     private int silentCount;
     private String leaderAtConnect = "";
     private String avoided = "";
@@ -62,7 +62,7 @@ final class LeaderSearch {
         livenessNs = settings.livenessNs();
     }
 
-    /** @return a connection, open or on its way; null while it is too early. */
+    /** Returns a new connection to the next member, or an open standby connection to the leader. Returns null during backoff or without a network. */
     MemberConnection connect(final MemberConnection.Listener listener, final long nowNs) {
         final String target = next(nowNs);
         if (target.isEmpty()) {
@@ -106,19 +106,19 @@ final class LeaderSearch {
         return lastFailed;
     }
 
-    /** Once per duty cycle while there is a connection, open or not. */
+    /** Measures the member's silence. Call this once per duty cycle while there is a connection, open or not. */
     void watch(final MemberConnection connection, final long nowNs) {
         silentNs = connection.lastHeardNs() == nowNs ? 0 : silentNs + Math.min(CYCLE_MAX_NS, nowNs - watchedNs);
         watchedNs = nowNs;
     }
 
-    /** @return whether a reader that has queries waiting should try another member. */
+    /** Returns true if a read-only link with pending queries should try another member. */
     boolean isMemberSilent() {
         return readFrom != ReadFrom.LEADER && wasConnected && view.targets().size() > 1 &&
             silentNs >> Math.min(silentCount, SHIFT_MAX) > Math.max(SILENCE_MIN_NS, livenessNs / SILENCE_SHARE);
     }
 
-    /** After {@link #isMemberSilent}. */
+    /** Records that the link is leaving a member for which {@link #isMemberSilent} returned true. */
     void leaveSilent(final MemberConnection connection, final long nowNs) {
         silentCount++;
         avoid(connection.target(), nowNs);
@@ -130,7 +130,7 @@ final class LeaderSearch {
         avoidedUntilNs = nowNs + AVOID_NS;
     }
 
-    /** @return whether another member than the present one leads in a newer term. */
+    /** Returns true if a standby reports that another member is the leader of a newer term. */
     boolean hasNewLeader() {
         final MemberConnection news = news();
         return news != null && news.leaderId() != memberId;
@@ -140,7 +140,7 @@ final class LeaderSearch {
         return standbys.newerLeader(wasConnected ? historyId : agent.historyId(), term);
     }
 
-    /** After {@link #hasNewLeader}: the next connection goes to that member, at once. */
+    /** Directs the next connection to the new leader, without backoff. Call this only after {@link #hasNewLeader} returned true. */
     void followNewLeader() {
         final MemberConnection news = news();
         term = news.leaderTerm();
@@ -149,11 +149,14 @@ final class LeaderSearch {
         reset();
     }
 
-    /** The connection was refused or lost. While an election is under way, the standbys tell its result sooner than asking around would. */
+    /**
+     * Records a refused or lost connection, and sets the backoff. If the leader is unknown and standbys are open, it waits for them, because they
+     * report an election's result sooner than trying each member would.
+     */
     void failed(final MemberConnection connection, final long nowNs) {
         final String target = connection.target();
         if (readFrom != ReadFrom.LEADER && connection.closeReason() == CloseReason.NOT_LEADER && !leaderAtConnect.isEmpty()) {
-            // The member has lost its leader, which is probably down.
+            // The member has lost its leader, so that leader is probably down.
             avoid(leaderAtConnect, nowNs);
         }
         leaderAtConnect = "";
@@ -176,7 +179,7 @@ final class LeaderSearch {
         notBeforeNs = untilNs;
     }
 
-    /** The connection is open. */
+    /** Records that the connection is open, and resets the backoff. */
     void succeeded(final MemberConnection connection, final long nowNs) {
         term = Math.max(connection.historyId() == historyId ? term : 0, connection.leaderTerm());
         historyId = connection.historyId();

@@ -32,27 +32,28 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One connection to one member, from the first message to the last. Owner: the thread of the client.
+ * The life cycle of one connection from a client to a member. Owned by the client's network thread.
  *
  * <pre>
  *   FINDING ─► GREETING ─► GREETED ─► OPEN ─► CLOSED
- *                             └─ answers a challenge, where it is asked
+ *                             └─ ANSWERING ─► ANSWERED ─► OPEN, if the member sends a challenge
  * </pre>
  *
- * <p>With TLS the connection is {@code SECURING} after its greeting. It then greets again inside the session, and trusts nothing outside it.
+ * <p>With TLS, the connection is {@code SECURING} after its first CONNECT. It then sends CONNECT again inside the session, and trusts nothing outside
+ * it.
  */
 final class MemberConnection {
     enum State {
         FINDING, GREETING, GREETED, SECURING, ANSWERING, ANSWERED, OPEN, CLOSED
     }
 
-    /** Takes what a member says; what was not asked for is ignored. */
+    /** Receives a member's replies. By default they are ignored. */
     interface Listener {
-        /** Replies, as entries. */
+        /** Handles a batch of {@code ReplyEntry} records. */
         default void onReplies(final UnsafeBuffer body) {
         }
 
-        /** The answer to an administrative request. */
+        /** Handles the reply to an administrative request. */
         default void onAdminReply(final long context, final UnsafeBuffer body) {
         }
     }
@@ -61,10 +62,10 @@ final class MemberConnection {
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 13;
     private static final long FINDING_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(2);
-    /** Both media drivers allocate the term buffers before they answer: about a second is allowed for every 16 MiB of a term. */
+    /** Extra connect timeout per byte of term length, about a second for 16 MiB. Both media drivers allocate the term buffers before they answer. */
     private static final long ALLOCATION_NS_PER_BYTE = 60;
     private static final long BUSY_MEMBER_NS = TimeUnit.SECONDS.toNanos(10);
-    /** A member runs one TLS handshake at a time, and its first ones slowly. */
+    /** TLS gets a longer timeout, because a member runs one handshake at a time and its first ones are slow. */
     private static final long TLS_HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(10);
@@ -92,7 +93,7 @@ final class MemberConnection {
     private List<byte[]> macKeys = List.of();
     /** Null unless both ends have agreed on MACs. */
     private AuthenticatedCodec authenticated;
-    /** Null without TLS. */
+    /** Null if the client does not use TLS. */
     private TlsSession tls;
     private boolean isTlsBegun;
     private byte[] hello = {};
@@ -148,7 +149,7 @@ final class MemberConnection {
         return "member " + target + " " + RemoteAgent.SILENCE;
     }
 
-    /** Does nothing while the member's name is being resolved. */
+    /** Requests the Aeron streams, unless the member's name is still being resolved or the TLS ClientHello is not ready. */
     private void requestStreams() {
         final String refusal = refusals.explanation(target, nowNs);
         if (refusal != null) {
@@ -175,7 +176,10 @@ final class MemberConnection {
         }
     }
 
-    /** The first handshake of a JVM is slow, so its first step is taken before a stream occupies one of the member's slots. */
+    /**
+     * Prepares the ClientHello, and returns true once it is ready. A JVM's first handshake is slow, so this runs before a stream occupies one of the
+     * member's slots.
+     */
     private boolean hasClientHello() {
         if (tls == null) {
             tls = new TlsSession(
@@ -191,7 +195,7 @@ final class MemberConnection {
         return !tls.isComputing();
     }
 
-    /** @return amount of work done. */
+    /** Polls for messages, advances the handshake and enforces timeouts. Returns the amount of work done. */
     int doWork(final long timeNs) {
         nowNs = timeNs;
         int work = 0;
@@ -211,7 +215,7 @@ final class MemberConnection {
             case ANSWERING -> work += answer();
             case OPEN -> work += keepOpen();
             default -> {
-                // A member's answer is awaited, or nothing any more.
+                // The connection is waiting for the member, or is closed.
             }
         }
         final long limitNs = (state == State.FINDING ? FINDING_NS : state == State.SECURING ? TLS_HANDSHAKE_NS : HANDSHAKE_NS) +
@@ -227,7 +231,7 @@ final class MemberConnection {
         final TlsFailure failure = tls.failure();
         if (failure != null && state != State.CLOSED) {
             tls.sendFailure(frames);
-            // A session that was open may be followed by one with a renewed certificate.
+            // Treat only a failed handshake as a refusal. If the session was open, the next one may succeed with a renewed certificate.
             if (failure.needsAttention() && state != State.OPEN) {
                 refuse(failure.text());
             } else {
@@ -268,7 +272,7 @@ final class MemberConnection {
         return 1 + greet();
     }
 
-    /** With TLS a secret serves only for admission tokens. */
+    /** Returns true if the handshake uses the secret. With TLS, a secret is used only for admission tokens. */
     private boolean usesSecret() {
         return settings.authenticator() != null && settings.tls() == null;
     }
@@ -332,7 +336,7 @@ final class MemberConnection {
             authenticated.decode(buffer, offset, length, in);
             onDecoded();
         } else if (state != State.OPEN && codec.decode(buffer, offset, length, in) && in.type == ClientMessage.CLOSED) {
-            // A member that does not accept the answer has no key to sign its refusal with.
+            // A member that rejects the answer has no session key, so its refusal has no MAC.
             onClosed(false);
         } else {
             fail("a message from member " + target + " failed authentication: it was changed on the way");
@@ -340,7 +344,10 @@ final class MemberConnection {
         return Action.CONTINUE;
     }
 
-    /** Clear text can only end the attempt. A member sends it if it has no TLS, or no room for a handshake. */
+    /**
+     * Handles a message on a TLS connection. Clear text can only abort the connection attempt; a member sends it if it has no TLS, or no capacity for
+     * a handshake.
+     */
     private void onTlsFrame(final DirectBuffer buffer, final int offset, final int length) {
         if (isTlsBegun && TlsFrame.isFrame(buffer, offset, length)) {
             tls.receive(buffer, offset, length);
@@ -439,14 +446,14 @@ final class MemberConnection {
         enter(State.OPEN);
     }
 
-    /** @return false if the member does not belong to this client's cluster. */
+    /** Adopts the cluster id and member list in the message. Returns false if the member does not belong to this client's cluster. */
     private boolean learn() {
         clusterId = in.clusterId;
         members = ConnectionBody.members(in.body);
         return view.learn(clusterId, members);
     }
 
-    /** @param isTrusted whether what the message says about members and leader may be used. */
+    /** @param isTrusted true if the member list and leader in the message may be used. */
     private void onClosed(final boolean isTrusted) {
         closeReason = in.status;
         if (isTrusted && learn() && (in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING)) {
@@ -455,11 +462,7 @@ final class MemberConnection {
         fail(new String(ConnectionBody.first(in.body), StandardCharsets.UTF_8));
     }
 
-    /**
-     * Send within the open connection.
-     *
-     * @return false when it was not taken: again in a later cycle.
-     */
+    /** Sends a message on the open connection. Returns false if it was not sent; retry in a later cycle unless the connection has closed. */
     boolean send(final int type, final long context, final DirectBuffer body, final int offset, final int length) {
         out.reset(type, connectionId);
         out.clusterId = clusterId;
@@ -469,7 +472,7 @@ final class MemberConnection {
 
     private boolean offer(final DirectBuffer body, final int offset, final int length) {
         if (length > messageBytesMax()) {
-            // Aeron would throw. Requests of clients are refused before they come here.
+            // Aeron would throw on a message this long. Oversized commands and queries are refused before they get here.
             closeReason = CloseReason.VIOLATION;
             fail("the request to member " + target + " has " + length + " bytes, and " + messageBytesMax() +
                 " is the limit of this connection: send a smaller request, or raise bufferLength");
@@ -501,7 +504,7 @@ final class MemberConnection {
         enter(State.CLOSED);
     }
 
-    /** Say goodbye, and give everything back. */
+    /** Notifies the member if the connection is open, and releases the streams and the TLS session. */
     void close() {
         if (state == State.OPEN) {
             out.reset(ClientMessage.CLOSED, connectionId);
@@ -520,7 +523,10 @@ final class MemberConnection {
         return state == State.OPEN;
     }
 
-    /** @return true while the member is there and TLS is being set up. Closing the connection now would hold one of its slots for a while. */
+    /**
+     * Returns true while the TLS handshake with the member is under way. Closing the connection now would leave one of its slots occupied for a
+     * while.
+     */
     boolean isSecuring() {
         return isTlsBegun && state != State.OPEN && state != State.CLOSED;
     }
@@ -549,22 +555,22 @@ final class MemberConnection {
         return requestBytesMax;
     }
 
-    /** @return bytes of entries that fit a single datagram. */
+    /** Returns how many bytes of entries fit in one datagram. */
     int frameBytesMax() {
         return frameBytesMax;
     }
 
-    /** @return bytes of entries that fit the longest message. */
+    /** Returns how many bytes of entries fit in the longest message. */
     int messageBytesMax() {
         return streams.publication().maxMessageLength() - ClientCodec.PREFIX_LENGTH;
     }
 
-    /** @return the history that the member's indices belong to, once open; 0 if it has not joined a cluster. */
+    /** Returns the history that the member's log indexes belong to, or 0 if it has not joined a cluster. Valid once the connection is open. */
     long historyId() {
         return clusterId;
     }
 
-    /** @return the endpoints by id that the member sent with its {@link #historyId}, accepting or refusing; null if it sent none. */
+    /** Returns the endpoints by member id that the member sent when it accepted or refused the connection, or null if it sent none. */
     Map<Integer, String> members() {
         return members;
     }
@@ -573,17 +579,17 @@ final class MemberConnection {
         return lastHeardNs;
     }
 
-    /** @return the member's id once open, else −1. */
+    /** Returns the member's id, or -1 until the connection is open. */
     int memberId() {
         return memberId;
     }
 
-    /** @return the leader that the member named last; −1 for none. */
+    /** Returns the leader that the member last reported, or -1 if there is none. */
     int leaderId() {
         return leaderId;
     }
 
-    /** @return the term of {@link #leaderId}; 0 from a member of an earlier release. */
+    /** Returns the term of {@link #leaderId}, or 0 if the member runs an older release. */
     long leaderTerm() {
         return leaderTerm;
     }
@@ -592,7 +598,10 @@ final class MemberConnection {
         listener = value;
     }
 
-    /** @return cause and remedy if an earlier connection has just found that the path to this member drops long datagrams; otherwise null. */
+    /**
+     * Returns the cause and remedy if the path to this member was recently found to drop long datagrams, even by an earlier connection. Otherwise
+     * returns null.
+     */
     String recentPathFault() {
         return streams.pathFault(startNs - RECENT_NS);
     }
@@ -601,7 +610,7 @@ final class MemberConnection {
         return takesUnorderedQueries;
     }
 
-    /** @return whether the {@link #explanation} names something to fix, as opposed to silence or a redirect. */
+    /** Returns true if the {@link #explanation} names a problem to fix, and not just a timeout or a redirect. */
     boolean hasCause() {
         return isPathFaulty || closeReason == CloseReason.FULL || closeReason == CloseReason.VIOLATION || CloseReason.isFinal(closeReason);
     }

@@ -16,16 +16,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Asks a member that holds a version: the first that will. From then on it is that member's, and is lost with it.
+ * Queries a version that a member pins for an iterator or backup. It uses the first member that agrees to pin one, and the version is lost if that
+ * member is.
  *
- * <p>Two threads, one question at a time: who reads sets {@code asked} and waits for {@code answer}; the thread of the client's network, which owns
- * everything else, takes the one and gives the other. While nobody asks it asks itself, so that the member keeps the version.
+ * <p>Two threads exchange one request at a time. The reader sets {@code asked} and waits for {@code answer}. The client's network thread, which owns
+ * all other state, sends the request and sets the answer. While the reader is idle, the network thread sends keep-alives so that the member keeps the
+ * version.
  */
 final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private static final byte[] NOTHING = new byte[0];
     private static final int UNKNOWN = -1;
     private static final int DENIED = -2;
-    /** How members in invoker mode, of every release, begin their refusal. */
+    /** The start of the refusal text that members in invoker mode send, in every release. */
     private static final String INVOKER_REFUSAL = "this member is driven by its application";
     private static final long KEEP_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -33,7 +35,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
 
     private final RemoteAgent agent;
     private final int kind;
-    /** The history that the minimum index belongs to; 0 for that of the client's cluster. */
+    /** The history that the minimum index belongs to, or 0 for the history of the client's cluster. */
     private final long historyId;
     private final long timeoutNs;
     private volatile VersionRequest asked;
@@ -46,11 +48,11 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private VersionRequest current;
     private boolean isKeeping;
     private boolean isQueued;
-    /** The member that holds the version, or that is asked for one. */
+    /** The member that holds the version, or that is being asked for one. */
     private String target;
     private long askedNs;
     private boolean isPaused;
-    /** Members that do not know the request, or never hold a version. */
+    /** The members that cannot pin a version, because they run an older release or are in invoker mode. */
     private final Set<String> withoutVersions = new HashSet<>();
     private final Set<String> ofOtherHistory = new HashSet<>();
 
@@ -62,12 +64,11 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     }
 
     /**
-     * Who reads: ask, and wait.
+     * Sends a request and blocks until its reply arrives. Called by the reader.
      *
-     * @param leastIndex that a new version must include.
-     * @param query      empty for none.
-     * @param driver     run meanwhile.
-     * @return the answer.
+     * @param leastIndex the log index that a new version must include.
+     * @param query the query, or empty for none.
+     * @param driver runs repeatedly during the wait.
      */
     VersionReply ask(final long leastIndex, final byte[] query, final Runnable driver) {
         final long startNs = System.nanoTime();
@@ -98,7 +99,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
                 throw new KeyValueException(ReplyStatus.UNAVAILABLE, "the member that held this state is lost: begin again (" + explanation + ")");
             }
             if (isLate) {
-                // An answer that comes late must not pass for that to the next question.
+                // End the version, so that a late reply is not mistaken for the reply to the next request.
                 isOver = true;
                 throw new KeyValueException(ReplyStatus.UNAVAILABLE, "no member holds the state for this reader: " + explanation);
             }
@@ -111,7 +112,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         }
     }
 
-    /** Who reads: it is not needed any more. What the member is not told it finds out by itself. */
+    /** Releases the version without waiting. Called by the reader. If the request is lost, the member's idle timeout releases it. */
     void end() {
         asked = new VersionRequest(versionId, kind, 0, true, NOTHING);
         agent.signal();
@@ -171,7 +172,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         return timeoutNs;
     }
 
-    /** A member that was left behind by a recovery may still run, and be past the minimum index in its own history. */
+    /** Skips a member of another history. One that a recovery left behind may still be running, and be past the minimum index in its own history. */
     private void onOtherHistory(final long id, final long nowNs) {
         if (id != 0) {
             otherHistoryId = id;
@@ -211,7 +212,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         }
     }
 
-    /** Before there is a version, another member can make one just as well. */
+    /** Fails the reader if the member held its version. If there is no version yet, tries the next member. */
     @Override
     public void onLost(final String why, final boolean isRejected, final long nowNs) {
         explanation = why;
@@ -247,6 +248,6 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
 
     @Override
     public void onNetworkLost() {
-        // The shared channel fails a request that is outstanding. Otherwise the member still holds the version.
+        // The shared channel fails any outstanding request. If there is none, the member still holds the version.
     }
 }

@@ -13,17 +13,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * The watches of one client that read from one member, however many, on two connections. Those that are up to date share one long poll. The others
- * take turns on the second connection, where watches at nearby indices share a request too. So a watch that is slow or far behind never delays one
- * that is up to date, and the member reads each new entry once for each client. Owner: the client's thread.
+ * Serves all of a client's watches that read from one member, over two connections. Watches that are up to date share one long poll. The others take
+ * turns on the second connection, where watches at nearby indexes also share a request. So a slow or lagging watch never delays an up-to-date one,
+ * and the member reads each new entry once per client. Owned by the client's network thread.
  *
- * <p>A watch that has just caught up is not in the long poll that is outstanding. Until the next one, short polls on the second connection serve it.
+ * <p>A watch that has just caught up is not part of the outstanding long poll. Until the next one starts, it uses short polls on the second
+ * connection.
  */
 final class MemberWatches {
     private static final int TAIL_WAIT_MS = 500;
     private static final int JOINING_WAIT_MS = 20;
     private static final long REPLY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
-    /** A catch-up request includes the watches that are at most this many entries ahead. */
+    /** A catch-up request includes the watches that are at most this many entries ahead of its start index. */
     private static final long SHARED_ENTRIES = 4_096;
 
     private final RemoteAgent agent;
@@ -31,7 +32,7 @@ final class MemberWatches {
     private final String target;
     private final Request tail = new Request(SharedChannel.Purpose.TAIL);
     private final Request catchUp = new Request(SharedChannel.Purpose.CATCH_UP);
-    /** The history in which the member has accepted a filter, which shows that its commands have keys; 0 for none. */
+    /** The history in which the member has accepted a key filter, which shows that its commands have keys; 0 if there is none. */
     private long keyedHistoryId;
     private long turn;
     private boolean hasWatches = true;
@@ -50,7 +51,7 @@ final class MemberWatches {
         return !hasWatches && tail.group == null && catchUp.group == null;
     }
 
-    /** Begins the requests that are due. */
+    /** Starts a long poll and a catch-up request, if they are needed and not already outstanding. */
     void schedule(final long nowNs) {
         final List<ChangeFeed> feeds = watches.of(this);
         hasWatches = !feeds.isEmpty();
@@ -66,20 +67,20 @@ final class MemberWatches {
             if (!others.isEmpty()) {
                 catchUp.begin(nextGroup(others), others.stream().allMatch(feed -> feed.isCaughtUp) ? JOINING_WAIT_MS : 0, nowNs);
             } else if (feeds.stream().anyMatch(feed -> feed.historyId() == 0)) {
-                // A watch that has not been polled yet belongs to the history in which it was subscribed.
+                // Connect even without a request, to bind a watch that has not been polled yet to the history in which it was subscribed.
                 catchUp.begin(List.of(), 0, nowNs);
             }
         }
     }
 
-    /** @return the watch that has waited longest, and those that can share its request. */
+    /** Returns the watch that has waited longest, together with those that can share its request. */
     private List<ChangeFeed> nextGroup(final List<ChangeFeed> feeds) {
         final ChangeFeed first = Collections.min(feeds, Comparator.<ChangeFeed>comparingLong(feed -> feed.turn).thenComparing(ChangeFeed::nextIndex));
         final List<ChangeFeed> group = !mayShare(first) ? List.of(first) : feeds.stream()
             .filter(feed -> mayShare(feed) && feed.nextIndex() >= first.nextIndex() && feed.nextIndex() - first.nextIndex() <= SHARED_ENTRIES)
             .toList();
         turn++;
-        // One that is ahead may gain nothing from this request, so it keeps its place in the queue.
+        // A watch that is further ahead may gain nothing from this request, so it keeps its place in the queue.
         group.stream().filter(feed -> feed.nextIndex() == first.nextIndex()).forEach(feed -> feed.turn = turn);
         return group;
     }
@@ -89,12 +90,12 @@ final class MemberWatches {
             keyedHistoryId != 0 && (feed.historyId() == 0 || feed.historyId() == keyedHistoryId));
     }
 
-    /** Hands a part of the replies to the watches. @return amount of work done. */
+    /** Delivers one slice of each pending reply to the watches. Returns the amount of work done. */
     int deliver() {
         return tail.deliver() + catchUp.deliver();
     }
 
-    /** Moves the watches that must not read from this member away. */
+    /** Binds new watches to the member's history, and moves away those that must not read from this member. */
     private void checkHistory(final MemberConnection connection, final long nowNs) {
         final long historyId = connection.historyId();
         keyedHistoryId = keyedHistoryId == historyId ? historyId : 0;
@@ -119,13 +120,13 @@ final class MemberWatches {
         return ChangesReply.without(ChangesReply.REFUSED, 0, reason);
     }
 
-    /** The request of one connection, from its turn there until its reply is delivered. */
+    /** The current request on one of the two connections, from the time it is queued until its reply is delivered. */
     private final class Request implements SharedChannel.Caller {
         private final SharedChannel.Purpose purpose;
-        /** Null between two requests. */
+        /** The watches that share the request, or null between requests. */
         private List<ChangeFeed> group;
         private int waitMs;
-        /** Null until it is sent. */
+        /** Null until the request is sent. */
         private ChangesRequest sent;
         private long historyId;
         private boolean isShared;
@@ -186,7 +187,7 @@ final class MemberWatches {
             }
         }
 
-        /** A refusal counts against a watch only if the request was exactly what that watch would have sent alone. */
+        /** Handles a failed request. A refusal counts against a watch only if the request was exactly what that watch would have sent alone. */
         private void fail(final ChangesReply why, final long nowNs) {
             final boolean isAboutMember = why == null || why.code() == ChangesReply.LAGGING;
             for (final ChangeFeed feed : present()) {

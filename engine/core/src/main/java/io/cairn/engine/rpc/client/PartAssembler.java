@@ -5,22 +5,22 @@ import io.cairn.wal.io.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Joins the parts of a reply that is longer than one message of its connection. Parts arrive in order, and those of two replies are never mixed.
- * Owner: the thread of the client.
+ * Reassembles a reply that was too long for one message. Parts arrive in order, and the parts of two replies are never interleaved. Owned by the
+ * client's network thread.
  */
 final class PartAssembler {
-    /** The longest message of Aeron, which members have always kept to. */
+    /** Aeron's maximum message length, which no member's reply exceeds. */
     private static final int WHOLE_BYTES_MAX = 16 << 20;
 
     private UnsafeBuffer whole = new UnsafeBuffer(0, 0);
     private int length;
 
-    /** @return whether the part is consistent with those before it. */
+    /** Returns true if the part's lengths are valid and consistent with the bytes received so far. */
     boolean fits(final ClientMessage part) {
         return part.wholeLength >= 0 && part.wholeLength <= WHOLE_BYTES_MAX && part.body.capacity() <= part.wholeLength - length;
     }
 
-    /** Adds a part that {@link #fits}. @return true if it was the last one; the message then has the type and the body of the whole. */
+    /** Adds a part that {@link #fits}. Returns true if it was the last one; {@code part} then has the type and body of the complete message. */
     boolean add(final ClientMessage part) {
         if (whole.capacity() < part.wholeLength) {
             whole = new UnsafeBuffer(NativeMemory.allocate(part.wholeLength));

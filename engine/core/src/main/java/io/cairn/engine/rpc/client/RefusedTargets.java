@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The members that have refused to authenticate this client. Each attempt takes one of the member's slots for unauthenticated streams for a few
- * seconds, so attempts are spaced with exponential backoff, and a connection that comes too early fails at once with the last explanation. New
- * certificates end the backoff. Owner: the client's thread.
+ * Tracks the members with which this client has failed to authenticate. Each attempt occupies one of the member's slots for unauthenticated streams
+ * for a few seconds, so attempts use exponential backoff. A connection during the backoff fails immediately with the last explanation. Reloaded
+ * certificates end the backoff. Owned by the client's network thread.
  */
 final class RefusedTargets {
     private static final long PAUSE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -21,12 +21,12 @@ final class RefusedTargets {
     private final Map<String, Refusal> refusals = new HashMap<>();
     private final TlsService tls;
 
-    /** @param tls null without TLS. */
+    /** @param tls the client's TLS service, or null if it does not use TLS. */
     RefusedTargets(final TlsService tls) {
         this.tls = tls;
     }
 
-    /** @return why no connection to that member is attempted now; null if one may be. */
+    /** Returns the member's last refusal while its backoff lasts, or null if a connection may be attempted. */
     String explanation(final String target, final long nowNs) {
         final Refusal refusal = refusals.get(target);
         return refusal != null && refusal.credentials == credentials() && nowNs - refusal.refusedNs < refusal.pauseNs ? refusal.explanation : null;

@@ -36,20 +36,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Everything of a client that touches the network, on one thread: the media driver where it is embedded, the Aeron client's conductor, and the links.
- * Others hand it work through a queue. Owner of links and conversations: the thread that calls {@link #doWork()}.
+ * Runs all of a client's networking on one thread: the embedded media driver if there is one, the Aeron client's conductor, and the links. That
+ * network thread is the one that calls {@link #doWork()}, and it owns the links and tasks. Other threads submit work through a queue.
  */
 public final class RemoteAgent implements Agent {
-    /** How an explanation ends where a member gave none. */
+    /** The ending of the error text for a member that did not respond. */
     public static final String SILENCE = "does not answer";
 
-    /** A turn of the driver reads one datagram from each socket. */
+    /** Driver duty cycles per call. Each cycle reads only one datagram from each socket. */
     private static final int DRIVER_TURNS = 4;
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final RemoteSettings settings;
     private final RemoteSettings narrowSettings;
-    /** Of the connections that are opened from now on: their term buffers are short until a request needs longer ones. */
+    /** The settings for new connections. Their term buffers stay short until a request needs longer ones. */
     private RemoteSettings connectionSettings;
     private final ErrorHandler errorHandler;
     private final NanoClock clock;
@@ -72,11 +72,10 @@ public final class RemoteAgent implements Agent {
     private volatile boolean closed;
 
     /**
-     * @param settings        of the client.
-     * @param driverMode      who runs the driver.
-     * @param driverDirectory of the driver; asked for again whenever an embedded one must be made anew.
-     * @param errorHandler    told of what goes wrong in the driver and in Aeron's client.
-     * @param clock           monotonic.
+     * Starts or finds the media driver, and starts the TLS service if there is one.
+     *
+     * @param driverDirectory supplies the driver's directory, again on every restart of an embedded driver.
+     * @param errorHandler receives the errors of the driver and the Aeron client.
      */
     public RemoteAgent(
         final RemoteSettings settings,
@@ -105,17 +104,15 @@ public final class RemoteAgent implements Agent {
     }
 
     /**
-     * For a thread that runs this agent. With an embedded driver it sleeps until a datagram or a request comes. Timers are not signalled, so a sleep
-     * is no longer than the agent has been idle. An external driver cannot wake it, and is polled.
-     *
-     * @return a new strategy.
+     * Creates an idle strategy for the thread that runs this agent. With an embedded driver, the thread sleeps until a datagram or a request arrives.
+     * Timers do not wake it, so it sleeps no longer than it has already been idle. An external driver cannot wake the thread, and is polled.
      */
     public IdleStrategy newIdleStrategy() {
         return network.sleeper() == null ? new BackoffIdleStrategy(200, 100, 1_000, 50_000) :
             new WakeupIdleStrategy(wakeup, IdleKind.PARK, () -> Math.min(PARK_MAX_NS, clock.nanoTime() - lastWorkNs));
     }
 
-    /** Any thread: there is work for this agent. */
+    /** Wakes the network thread because there is work. Any thread may call this. */
     void signal() {
         wakeup.signal();
     }
@@ -125,7 +122,10 @@ public final class RemoteAgent implements Agent {
         signal();
     }
 
-    /** An interrupt of the thread that drives is the application's: it is kept from Aeron, whose files it would close, and given back. */
+    /**
+     * Runs one duty cycle. The thread may be the application's, so its interrupt status is cleared and then restored; an interrupt would close
+     * Aeron's files.
+     */
     @Override
     public int doWork() {
         if (closed) {
@@ -173,13 +173,15 @@ public final class RemoteAgent implements Agent {
         return standbys.doWork(isWanted, serving, nowNs);
     }
 
-    /** Where the network began anew, or is gone for a while, what went through it is lost. Requests wait for another one until their time is over. */
+    /**
+     * Runs the driver and the Aeron client, and drops all connections if either has failed. Requests then wait for a new network until they time out.
+     */
     private int runNetwork() {
         int work = 0;
         try {
             work = network.invoke(DRIVER_TURNS);
         } catch (final EngineException ex) {
-            // A member would end here. Its requests tell the application, and the network may yet come back.
+            // A member would stop here. A client keeps trying, and its failing requests inform the application.
             errorHandler.onError(ex);
         }
         if (network.current() != aeron) {
@@ -197,23 +199,26 @@ public final class RemoteAgent implements Agent {
         return work;
     }
 
-    /** @return null while there is no network. */
+    /** Starts a connection to a member. Returns null while there is no network. */
     MemberConnection connect(final String target, final int flags, final MemberConnection.Listener listener, final long nowNs) {
         return aeron == null ? null : new MemberConnection(network, connectionSettings, codec, view, refusals, target, flags, listener, nowNs);
     }
 
-    /** @return null while there is no network. */
+    /** Starts a standby connection, which always has short term buffers. Returns null while there is no network. */
     MemberConnection connectStandby(final String target, final MemberConnection.Listener listener, final long nowNs) {
         return aeron == null ? null :
             new MemberConnection(network, narrowSettings, codec, view, refusals, target, ClientMessage.FLAG_STANDBY, listener, nowNs);
     }
 
-    /** A request is longer than what connections carry so far. Terms take memory at both ends, three of them for as long as a connection lives. */
+    /**
+     * Gives new connections the full configured term length, because a request does not fit. They start smaller because a connection holds three term
+     * buffers at each end.
+     */
     void widen() {
         connectionSettings = settings;
     }
 
-    /** @return bytes of entries that fit the longest message of a wide connection. */
+    /** Returns how many bytes of entries fit in one message at the full configured term length. */
     int messageBytesMax() {
         return FrameDescriptor.computeMaxMessageLength(settings.termLength()) - ClientCodec.PREFIX_LENGTH;
     }
@@ -226,65 +231,66 @@ public final class RemoteAgent implements Agent {
         return survey;
     }
 
-    /** Any thread: connects to every endpoint. @return the result; it never completes if this agent is closed first. */
+    /** Starts a survey of all endpoints. Any thread may call this. The result never completes if this agent is closed first. */
     public CompletableFuture<ClusterSurvey.Result> surveyEndpoints(final long timeoutNs) {
         final CompletableFuture<ClusterSurvey.Result> result = new CompletableFuture<>();
         submit(() -> survey.request(result, clock.nanoTime() + timeoutNs));
         return result;
     }
 
-    /** @return the error if the endpoints were last found to belong to different clusters; otherwise null. Any thread. */
+    /** Returns the error if the endpoints were last found to belong to different clusters, otherwise null. Any thread may call this. */
     public String conflict() {
         return survey.conflict();
     }
 
-    /** What no repetition will change is kept, to be told. */
+    /** Remembers a permanent refusal, so that {@link #refusal} can report it. */
     void onRefused(final MemberConnection connection) {
         if (CloseReason.isFinal(connection.closeReason())) {
             refusal = connection.explanation();
         }
     }
 
-    /** Certificates are reloaded, so with TLS a refusal holds only until a member admits the client again. */
+    /**
+     * Clears the stored refusal if the client uses TLS. Certificates are reloaded, so a refusal holds only until a member admits the client again.
+     */
     void onAdmitted() {
         if (settings.tls() != null) {
             refusal = null;
         }
     }
 
-    /** A member of that history has answered. */
+    /** Records the history of a member that has replied. */
     void onHistory(final long id) {
         if (id != 0 && id != historyId) {
             historyId = id;
         }
     }
 
-    /** @return the history that last answered a command or query, before that the first one met; 0 if none. Any thread. */
+    /** Returns the history that last answered a command or query, before that the first one met, or 0 if there is none. Any thread may call this. */
     public long historyId() {
         return historyId;
     }
 
-    /** @return why a member will never let this client in, or null. Any thread. */
+    /** Returns why a member has permanently refused this client, or null if none has. Any thread may call this. */
     public String refusal() {
         return refusal;
     }
 
-    /** @return everywhere that a member may be, as far as is known. Any thread. */
+    /** Returns all known endpoints at which a member may be. Any thread may call this. */
     public List<String> targets() {
         return view.targets();
     }
 
-    /** @return true once nothing is answered any more. Any thread. */
+    /** Returns true once the agent is closed and answers no more requests. Any thread may call this. */
     public boolean isClosed() {
         return closed;
     }
 
     /**
-     * Any thread: a new link for a client.
+     * Creates the link through which one client handle sends its requests. Any thread may call this.
      *
-     * @param driver    what the client runs before it reads replies: this agent in invoker mode, or nothing.
+     * @param driver what the client runs before it reads replies: this agent in invoker mode, otherwise a no-op.
      * @param isInvoker true if the application polls this agent.
-     * @return what ties the client to it.
      */
     public ClientLink newLink(final Runnable driver, final boolean isInvoker) {
         final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings), new SendDelay(isInvoker));
@@ -296,7 +302,9 @@ public final class RemoteAgent implements Agent {
             link.ingress(), link.channel(), settings.inFlightMax(), () -> !closed, this::isClosed, this::signal, driver, () -> remove(link));
     }
 
-    /** Any thread. A client may be closed after this agent, which then runs no command. */
+    /**
+     * Removes and releases a link, from any thread. If this agent is already closed it runs no more commands, so the caller releases the link itself.
+     */
     private void remove(final RemoteLink link) {
         submit(() -> {
             links.remove(link);
@@ -309,19 +317,17 @@ public final class RemoteAgent implements Agent {
     }
 
     /**
-     * Any thread: ask one member.
+     * Sends an administrative request to one member. Any thread may call this.
      *
-     * @param target    where it is.
-     * @param context   for whom the question is: a constant of {@code ClientMessage}.
-     * @param request   bytes.
-     * @param timeoutNs how long to try.
-     * @return completes with the answer, or with an {@link EngineException} that says why there is none.
+     * @param target the member's endpoint.
+     * @param context {@link ClientMessage#TO_APPLICATION} or {@link ClientMessage#TO_ENGINE}.
+     * @return a future that completes with the reply, or with an {@link EngineException} that says why there is none.
      */
     public CompletableFuture<byte[]> ask(final String target, final long context, final byte[] request, final long timeoutNs) {
         return submit(new AdminCall(this, target, context, request, false, clock.nanoTime() + timeoutNs));
     }
 
-    /** Any thread: as {@link #ask}, for a request to the engine that only a member of this client's cluster may answer. */
+    /** Like {@link #ask}, for a request to the engine that only a member of this client's cluster may answer. Any thread may call this. */
     public CompletableFuture<byte[]> askOwnCluster(final String target, final byte[] request, final long timeoutNs) {
         submit(survey::want);
         return submit(new AdminCall(this, target, ClientMessage.TO_ENGINE, request, true, clock.nanoTime() + timeoutNs));
@@ -330,20 +336,19 @@ public final class RemoteAgent implements Agent {
     private CompletableFuture<byte[]> submit(final AdminCall call) {
         submit(() -> conversations.add(call));
         if (closed) {
-            // Nobody looks at what is asked any more, or the last look missed it.
+            // The agent is closed, and its last drain of the queue may have missed this call.
             call.refuse();
         }
         return call.answer();
     }
 
     /**
-     * Any thread: watch what is committed, at whichever member is there.
+     * Starts a watch of committed commands, served by any available member. Any thread may call this, but the result is for use by one thread.
      *
-     * @param fromIndex first entry wanted.
-     * @param tableId   whose commands are wanted, as of {@link ChangesRequest}.
-     * @param prefix    of their keys.
-     * @param driver    what runs before there is a look at what came: this agent in invoker mode, or nothing.
-     * @return the changes; one thread.
+     * @param fromIndex the first log index to deliver.
+     * @param tableId the table to watch, as in {@link ChangesRequest}.
+     * @param prefix the key prefix to watch.
+     * @param driver runs when a poll finds nothing buffered: this agent in invoker mode, otherwise a no-op.
      */
     public Changes watch(final long fromIndex, final int tableId, final byte[] prefix, final Runnable driver) {
         final ChangeFeed feed = new ChangeFeed(watches, fromIndex, new KeyFilter(tableId, prefix));
@@ -356,13 +361,12 @@ public final class RemoteAgent implements Agent {
     }
 
     /**
-     * Any thread: what a member holds still for a reader.
+     * Pins a version on a member, and blocks until it exists. Any thread may call this, but the result is for use by one thread.
      *
-     * @param kind       a constant of {@link VersionRequest}.
-     * @param leastIndex that it must include, from a reply that this client has just received; 0 for any version of any history.
-     * @param timeoutNs  how long a member may take to answer.
-     * @param driver     what runs while somebody waits: this agent in invoker mode, or nothing.
-     * @return the version; one thread.
+     * @param kind {@link VersionRequest#STATE} or {@link VersionRequest#SNAPSHOTS}.
+     * @param leastIndex the index that the version must include, from a reply that this client has just received; 0 for any version of any history.
+     * @param timeoutNs how long a member may take to answer.
+     * @param driver runs while the caller waits: this agent in invoker mode, otherwise a no-op.
      */
     public Version version(final int kind, final long leastIndex, final long timeoutNs, final Runnable driver) {
         final MemberVersion held = new MemberVersion(this, kind, leastIndex > 0 ? historyId : 0, timeoutNs);
@@ -394,7 +398,7 @@ public final class RemoteAgent implements Agent {
         }
     }
 
-    /** Wakes the callers first and without allocating, because the heap may be full. */
+    /** Wakes all waiting callers and closes the network. The wake-ups come first and do not allocate, because the heap may be full. */
     private void endCalls() {
         for (int i = 0; i < links.size(); i++) {
             links.get(i).channel().signal();

@@ -5,14 +5,15 @@ import io.cairn.engine.rpc.protocol.ChangesReply;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Changes of a cluster in other processes. A poll never waits: what the thread of the client's network has brought is handed over. One thread.
+ * A stream of committed changes from a remote cluster. A poll never blocks: it delivers the entries that the client's network thread has buffered.
+ * Not thread-safe.
  */
 final class RemoteChanges implements Changes {
     private final ChangeFeed feed;
     private final Runnable driver;
     private final UnsafeBuffer details = new UnsafeBuffer(0, 0);
     private final UnsafeBuffer command = new UnsafeBuffer(0, 0);
-    /** Taken from the feed and not passed yet, because the taker has thrown. */
+    /** An entry that was taken from the feed but not delivered yet, because the taker threw. */
     private WatchedEntry entry;
     private long nextIndex;
     private long sessionId;
@@ -48,7 +49,7 @@ final class RemoteChanges implements Changes {
     }
 
     private int handOver(final Taker taker, final int limit) {
-        // Read before the entries: if there is none, then all up to this position have been passed.
+        // Read these before the queue. If the queue is then empty, every entry before this index has been delivered.
         final boolean isOver = feed.isOver();
         final long feedIndex = feed.nextIndex();
         int count = 0;
@@ -83,7 +84,7 @@ final class RemoteChanges implements Changes {
         throw feed.exception();
     }
 
-    /** Details and command of one index are passed together: if the taker throws, both come again. */
+    /** Delivers the details and the command of one entry together. If the taker throws, both are delivered again. */
     private void pass(final Taker taker) {
         if (entry.details() != null && taker.wantsDetails()) {
             details.wrap(entry.details());

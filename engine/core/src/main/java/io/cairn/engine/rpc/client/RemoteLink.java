@@ -25,26 +25,28 @@ import org.agrona.concurrent.ringbuffer.RingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 
 /**
- * The rings of one client, pumped to whoever leads the cluster. To the client it looks like an engine that never leads in vain: what was refused for
- * want of a leader, and what a lost connection left open, is sent again until it is answered or its time is over. Owner: the thread of the client's
- * network; the client itself is at the other end of the rings.
+ * Forwards the requests in one client's ring to the cluster's leader, and writes the replies to its reply ring. Leader changes are hidden from the
+ * client: a request that was refused with NOT_LEADER, or left unanswered by a lost connection, is retried until it is answered or times out. Owned by
+ * the client's network thread; the application's thread is at the other end of the rings.
  *
- * <p>What may be sent again is decided here, once a connection is lost:
+ * <p>After a connection is lost:
  * <ul>
- * <li>what was never sent, or was refused because no leader was there, did nothing: it is sent again;
- * <li>a command of a session is sent again with its serial, and takes effect once; should it be refused then, or its session be gone, then what
- * became of it before is not known, and that is the answer;
- * <li>queries, and what opens, closes and keeps sessions, are sent again;
- * <li>a command without a session is answered UNKNOWN.
+ * <li>A request that was never sent, or was refused with NOT_LEADER, had no effect and is sent again.
+ * <li>A session command is sent again with its sequence number, and takes effect at most once. If the retry is refused or the session has expired,
+ * the first attempt's outcome is unknown, and the reply is UNKNOWN.
+ * <li>Queries, and requests that open, close or keep alive a session, are sent again.
+ * <li>A command without a session is answered with UNKNOWN.
  * </ul>
  *
- * <p>No command is repeated in another history. If the next connection leads to one, commands that may have been executed end as UNKNOWN, and the
- * other commands of the session as SESSION_EXPIRED. Members refuse the old session id too, unless they run an older release.
+ * <p>No command is retried in another history. If the next connection leads to one, commands that may have been executed end as UNKNOWN, and the
+ * session's other commands as SESSION_EXPIRED. Members also refuse the old session id, unless they run an older release.
  *
- * <p>Order holds across connections, since a member takes nothing of a connection behind the first request that it refused for want of leadership,
- * and everything is sent again in its order. Interleaving that {@link RequestStore#doom} is for: 5, 6 and 7 are sent; 5 is refused, so the client
- * uses serial 5 for its next command, and 6 and 7 are passed over as a gap, but their answers are lost with the connection. Sent again behind the
- * new 5, the old 6 would take effect, and the client's new 6 would be taken for its repetition.
+ * <p>Order is preserved across connections, because a member accepts no request of a connection after its first NOT_LEADER, and retries are sent in
+ * their original order.
+ *
+ * <p>{@link RequestStore#doom} covers this interleaving: commands 5, 6 and 7 are sent. 5 is refused, so the client reuses sequence number 5 for its
+ * next command. The member skips 6 and 7 because of the gap, but those replies are lost with the connection. If the old 6 were resent after the new
+ * 5, it would take effect, and the client's new 6 would be treated as its duplicate.
  */
 final class RemoteLink implements ControlledMessageHandler, MemberConnection.Listener {
     private static final int TAKE_LIMIT = 256;
@@ -55,7 +57,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private static final int KEEP_ALIVE_SHARE = 4;
     private static final long NS_PER_MS = 1_000_000;
     private static final int SMALL_SLOT_BYTES = 128;
-    /** A former leader that still speaks gets this long to answer the commands that cannot be sent again. */
+    /** After a leader change, the link waits for the old leader to answer commands that cannot be retried, until it has been silent for this long. */
     private static final long DRAIN_NS = 50 * NS_PER_MS;
 
     private final RemoteAgent agent;
@@ -74,7 +76,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private long nowNs;
     private long sessionId = NO_SESSION;
     private long historyId;
-    /** The session that this link had in the previous history, until the same id is issued again. */
+    /** The id of this link's session in the previous history. It is cleared if the new history issues the same id. */
     private long lostSessionId = NO_SESSION;
     private long sessionTimeoutNs;
     private long sessionSentNs;
@@ -86,7 +88,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         this.delay = delay;
         ingress = new ManyToOneRingBuffer(newRingMemory(settings.bufferLength()));
         final OneToOneRingBuffer replies = new OneToOneRingBuffer(newRingMemory(settings.bufferLength()));
-        // A little less than the ring holds: members from before they bounded their answers themselves then have room for their own header.
+        // Allow slightly less than the ring holds, so that older members, which do not limit their replies, have room for their header.
         channel = new ClientChannel(
             0, replies, settings.inFlightMax() * SMALL_SLOT_BYTES, ReplyEntry.bodyBytesMax(replies.maxMsgLength() - ClientCodec.PREFIX_LENGTH));
         store = new RequestStore(settings.bufferLength() / 2, settings.inFlightMax());
@@ -104,7 +106,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return search.wantsStandbys(nowNs);
     }
 
-    /** @return the member that this link has an open connection to, or −1. */
+    /** Returns the id of the member that this link has an open connection to, or -1 if there is none. */
     int memberId() {
         return connected ? connection.memberId() : -1;
     }
@@ -113,7 +115,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return channel;
     }
 
-    /** @return amount of work done. */
+    /** Maintains the connection, sends requests and expires those that have timed out. Returns the amount of work done. */
     int doWork(final long timeNs) {
         nowNs = timeNs;
         int work = connection == null ? 0 : converse();
@@ -155,7 +157,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             connected = true;
             agent.onAdmitted();
             search.succeeded(connection, nowNs);
-            // Connecting takes only short datagrams, so a fault of the path remains the cause until a reply arrives.
+            // Connecting needs only short datagrams, so keep reporting a path MTU fault until a reply arrives.
             channel.cause(connection.recentPathFault());
             redirecting = false;
             outstanding = 0;
@@ -175,12 +177,12 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return work;
     }
 
-    /** A local read takes whatever the member has, even before it has joined a cluster. */
+    /** Returns true if the member belongs to the client's cluster. Local reads also accept a member that has not joined a cluster yet. */
     private boolean isAdmitted() {
         return agent.survey().admits(connection) || connection.historyId() == 0 && settings.readFrom() == ReadFrom.LOCAL;
     }
 
-    /** Nothing is sent to a member of another cluster. The connection is kept while a survey may still choose that cluster. */
+    /** Leaves a member of another cluster without sending it anything. Keeps the connection while a survey may still choose that cluster. */
     private int rejectMember() {
         if (agent.survey().isPending(nowNs)) {
             return 0;
@@ -191,7 +193,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return 1;
     }
 
-    /** Before anything is sent on a new connection. */
+    /** Fails the requests that depend on the old history, if the history has changed. Must run before anything is sent on a new connection. */
     private void enterHistory(final long id) {
         if (id == 0 || id == historyId) {
             return;
@@ -210,7 +212,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             if (store.state(sequence) != RequestStore.DONE && namesSession(sequence)) {
                 endWithSession(sequence);
             } else if (store.state(sequence) != RequestStore.DONE && store.type(sequence) == IngressDescriptor.KEEP_ALIVE_SESSION) {
-                // A sync: the writes that it was to cover are in the old history.
+                // This is a sync, and the writes that it should cover are in the old history.
                 fail(sequence, ReplyStatus.UNKNOWN);
             }
         }
@@ -247,7 +249,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
     }
 
-    /** What is to become of a request that a lost connection left open. */
+    /** Decides whether a request left unanswered by a lost connection is retried or fails. */
     private void settle(final long sequence) {
         if (store.isDoomed(sequence)) {
             fail(sequence, ApplyStatus.SESSION_GAP);
@@ -261,7 +263,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
     }
 
-    /** From the client's ring, in its order. */
+    /** Moves the next request from the client's ring into the store. */
     @Override
     public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
         final int slot = EmbeddedClient.slotOf(IngressDescriptor.correlationId(buffer, offset));
@@ -303,7 +305,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return store.payloadLength(sequence) > connection.requestBytesMax() || store.entryLength(sequence) > agent.messageBytesMax();
     }
 
-    /** Another connection, to the same member, once everything that went through this one is answered. */
+    /** Reconnects with longer term buffers, once all requests on the current connection are answered. */
     private void widen() {
         agent.widen();
         if (outstanding == 0) {
@@ -311,7 +313,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
     }
 
-    /** As many as lie one behind the other and fit a datagram; one that does not fit any goes alone. */
+    /** Sends as many contiguous waiting requests as fit in a datagram. A request that is longer than a datagram is sent alone. */
     private boolean sendRun() {
         final int from = store.offset(next);
         int length = store.entryLength(next);
@@ -382,7 +384,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         search.onReply();
         final long sequence = store.find(correlationId, EmbeddedClient.slotOf(correlationId));
         if (sequence < 0 || store.state(sequence) != RequestStore.SENT) {
-            // Its time was over, and that was answered.
+            // The request has already been answered with a timeout.
             return;
         }
         if (index < 0 && (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED)) {
@@ -399,7 +401,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
     }
 
-    /** A refusal now says nothing of the time before. */
+    /** Handles the reply to a retried request. If the retry is refused, the earlier attempt may still have taken effect. */
     private void onRepeated(
         final long sequence, final int status, final long index, final DirectBuffer body, final int offset, final int length) {
         final int type = store.type(sequence);
@@ -436,7 +438,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         fail(sequence, status);
     }
 
-    /** The client uses the serial again: what it sent behind it is a gap, and will not be sent any more. */
+    /** Prevents the session's later commands from being sent again. The client will reuse the refused sequence number, so they follow a gap. */
     private void doomBehind(final long refused) {
         final long session = store.sessionId(refused);
         for (long sequence = refused + 1, tail = store.tail(); sequence < tail; sequence++) {
@@ -484,7 +486,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         final RingBuffer replies = channel.replies();
         final int claim = replies.tryClaim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + bodyLength);
         if (claim < 0) {
-            // A client that keeps to its window always has room.
+            // This cannot happen while the client respects its in-flight limit.
             return;
         }
         ReplyDescriptor.encodeHeader(replies.buffer(), claim, correlationId, index, replyStatus);
@@ -494,20 +496,20 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         replies.commit(claim);
     }
 
-    /** The network is made anew: what it carried is lost. */
+    /** Drops the connection after the media driver or Aeron client has failed. */
     void onNetworkLost() {
         if (connection != null) {
             onLost();
         }
     }
 
-    /** Its client has left, and reads no answer any more. Any thread, once this link does no more work. */
+    /** Frees the rings after the client has closed. Any thread may call this, once the link does no more work. */
     void release() {
         RingMemory.release(ingress.buffer());
         channel.release();
     }
 
-    /** Nothing is sent any more. */
+    /** Closes the connection and frees the stored requests. */
     void close() {
         store.release();
         if (connection != null) {

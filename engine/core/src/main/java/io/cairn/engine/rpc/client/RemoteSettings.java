@@ -8,21 +8,21 @@ import io.cairn.engine.net.tls.TlsService;
 import java.util.List;
 
 /**
- * How a client of another process reaches its cluster.
+ * The settings with which a remote client reaches its cluster.
  *
- * @param targets        where members are: HOST:PORT, or the number of a member over shared memory.
- * @param isSharedMemory members are inside the same media driver.
- * @param clusterId      the cluster that is meant; 0 for any.
- * @param authenticator  null where no secret is known.
- * @param tls            null without TLS.
- * @param timeoutNs      how long a request is tried.
- * @param livenessNs     silence after which a member counts as gone.
- * @param inFlightMax    requests that one client may leave unanswered.
- * @param bufferLength   bytes of the rings of one client, a power of two.
- * @param termLength     bytes of a term buffer towards a member; an eighth of it is the longest request.
- * @param mtuLength      bytes of a datagram, or {@link io.cairn.engine.net.driver.Datagrams#BY_NETWORK}.
- * @param readFrom       who answers queries.
- * @param addresses      where hosts are.
+ * @param targets the members' endpoints: HOST:PORT, or member ids over shared memory.
+ * @param isSharedMemory true if the members share the client's media driver.
+ * @param clusterId the required cluster id, or 0 to accept any.
+ * @param authenticator null if the client has no secret.
+ * @param tls null if the client does not use TLS.
+ * @param timeoutNs how long a request is retried.
+ * @param livenessNs how long a member may be silent before it counts as down.
+ * @param inFlightMax the maximum number of unanswered requests per client.
+ * @param bufferLength the length of each of a client's rings in bytes, a power of two.
+ * @param termLength the term buffer length of a request stream. A request may be an eighth of it.
+ * @param mtuLength the datagram length, or {@link io.cairn.engine.net.driver.Datagrams#BY_NETWORK}.
+ * @param readFrom which members may answer queries.
+ * @param addresses resolves host names.
  */
 public record RemoteSettings(
     List<String> targets,
@@ -38,12 +38,7 @@ public record RemoteSettings(
     int mtuLength,
     ReadFrom readFrom,
     HostAddresses addresses) {
-    /**
-     * The same with other term buffers.
-     *
-     * @param length of one, bytes.
-     * @return settings of a connection.
-     */
+    /** Returns a copy of these settings with another term buffer length. */
     RemoteSettings withTermLength(final int length) {
         return new RemoteSettings(
             targets, isSharedMemory, clusterId, authenticator, tls, timeoutNs, livenessNs, inFlightMax, bufferLength, length, mtuLength, readFrom,

@@ -3,7 +3,7 @@ package io.cairn.engine.rpc.client;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.versions.Version;
 
-/** The state of one moment, held by a member of a cluster. One thread. */
+/** A point-in-time view that a member of a remote cluster pins for this client. Not thread-safe. */
 final class RemoteVersion implements Version {
     private static final byte[] NOTHING = new byte[0];
 

@@ -10,18 +10,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Hands the entries of one reply to the watches that shared its request, each what its own filter selects. It works in slices, because the same
- * thread carries the client's commands. Owner: the client's thread.
+ * Distributes the entries of one reply to the watches that shared its request, according to each watch's filter. It works in slices, because the same
+ * thread also carries the client's commands. Owned by the client's network thread.
  */
 final class ReplyDelivery {
-    /** Entries times watches in one slice. */
+    /** Limit on entries times watches in one slice. */
     private static final int SLICE = 1 << 13;
-    /** A member ends a reply early only if it is full, or has passed more entries than this. */
+    /**
+     * A small reply that spans fewer entries than this has reached the end of the log. A member stops earlier only if the reply is full or has
+     * scanned more entries.
+     */
     private static final int SHORT_REPLY_ENTRIES = 200;
 
     private final ChangesReply reply;
     private final boolean isShort;
-    /** Null in place of a watch whose buffer has filled. */
+    /** The receiving watches. An element becomes null when that watch's buffer is full. */
     private final ChangeFeed[] feeds;
     private final boolean isAnySelective;
     private final boolean[] byCommand;
@@ -30,7 +33,7 @@ final class ReplyDelivery {
     private final Bytes bytes = new Bytes();
     private int at;
 
-    /** @param group of watches, none of which is before the request's index. */
+    /** @param group the watches that shared the request. None may be at an index before the request's. */
     ReplyDelivery(final ChangesReply reply, final ChangesRequest request, final List<ChangeFeed> group) {
         this.reply = reply;
         isShort = reply.entries().capacity() < request.replyBytes() / 4 && reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
@@ -41,7 +44,7 @@ final class ReplyDelivery {
         group.forEach(ChangeFeed::onServed);
     }
 
-    /** Delivers one slice. @return true after the last. */
+    /** Delivers one slice of the reply. Returns true if it was the last. */
     boolean advance() {
         for (int count = 0; count < SLICE && at < reply.entries().capacity(); count += 1 + feeds.length) {
             deliver(nextEntry());
@@ -59,7 +62,7 @@ final class ReplyDelivery {
         return isDone;
     }
 
-    /** The details of an index precede its command. */
+    /** Reads the next log entry, joining its details with its command. The details come first in the reply. */
     private WatchedEntry nextEntry() {
         ChangesReply.Entry entry = reply.entry(at);
         byte[] details = null;
@@ -79,7 +82,7 @@ final class ReplyDelivery {
         return copy;
     }
 
-    /** Selects as the member does for a single watch: see {@code ChangesWriter}. */
+    /** Offers an entry to each watch that selects it, by the same rules that {@code ChangesWriter} applies on the member. */
     private void deliver(final WatchedEntry entry) {
         if (isAnySelective) {
             select(entry.command() == null ? null : operations.wrap(new UnsafeBuffer(entry.command()), 0, entry.command().length), byCommand);

@@ -9,12 +9,10 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Requests of one client until they are answered, in the order in which they were made, encoded as they travel: what must be sent again after a
- * connection was lost is still here, byte for byte. A ring of bytes and a ring of what is known about each; nothing is allocated once it is made.
- * Owner: the thread of the client.
+ * Keeps one client's requests, in order and in wire format, until they are answered, so that they can be resent unchanged after a lost connection. It
+ * consists of a ring of bytes and a ring of per-request state, and does not allocate after construction. Owned by the client's network thread.
  *
- * <p>A request is WAITING until it is sent and after it was refused in a way that says that it was not logged; SENT on the present connection;
- * DONE once it is answered.
+ * <p>A request is WAITING before it is sent and while it awaits a retry, SENT once it is on the current connection, and DONE once it is answered.
  */
 final class RequestStore {
     static final byte DONE = 0;
@@ -36,8 +34,8 @@ final class RequestStore {
     private int writeOffset;
 
     /**
-     * @param lengthBytes of the ring of bytes, a power of two.
-     * @param inFlightMax requests that the client leaves unanswered.
+     * @param lengthBytes the length of the byte ring, a power of two.
+     * @param inFlightMax the maximum number of unanswered requests.
      */
     RequestStore(final int lengthBytes, final int inFlightMax) {
         capacity = lengthBytes;
@@ -53,11 +51,7 @@ final class RequestStore {
         sequenceOfSlot = new long[inFlightMax];
     }
 
-    /**
-     * A request from the client's ring.
-     *
-     * @return false when there is no room.
-     */
+    /** Copies a request from the client's ring. Returns false if the store is full. */
     boolean add(final int type, final int slot, final DirectBuffer ring, final int offset, final int length, final long deadlineNs) {
         final int payloadLength = length - IngressDescriptor.HEADER_LENGTH;
         final int entryLength = RequestEntry.alignedLength(payloadLength);
@@ -88,12 +82,15 @@ final class RequestStore {
         return true;
     }
 
-    /** Nothing is added nor looked at any more. */
+    /** Frees the byte ring. The store must not be used afterwards. */
     void release() {
         RingMemory.release(bytes);
     }
 
-    /** What was answered at the front gives its room back. An entry is never split: what does not fit the end goes to the start. */
+    /**
+     * Returns the offset for a new entry, or -1 if there is no room. Space is reclaimed as the oldest requests are answered. An entry is never split:
+     * if it does not fit at the end of the ring, it goes at the start.
+     */
     private int allocate(final int entryLength) {
         if (tail - head > mask) {
             return -1;
@@ -111,7 +108,7 @@ final class RequestStore {
         return entryLength < readOffset - writeOffset ? writeOffset : -1;
     }
 
-    /** @return the request that waits for this answer, or −1. */
+    /** Returns the sequence of the unanswered request with this correlation id, or -1 if there is none. */
     long find(final long correlationId, final int slot) {
         if (slot >= sequenceOfSlot.length) {
             return -1;
@@ -140,7 +137,7 @@ final class RequestStore {
         return states[(int)sequence & mask];
     }
 
-    /** It may have taken effect over a connection that is lost. */
+    /** Marks a request whose earlier attempt may have taken effect. */
     void attempted(final long sequence) {
         attempted[(int)sequence & mask] = true;
     }
@@ -149,7 +146,7 @@ final class RequestStore {
         return attempted[(int)sequence & mask];
     }
 
-    /** A command of its session before it was refused: it can only have been passed over, and must not be sent again. */
+    /** Marks a command that must not be sent again. An earlier command of its session was refused, so the member cannot have executed this one. */
     void doom(final long sequence) {
         doomed[(int)sequence & mask] = true;
     }
@@ -198,14 +195,14 @@ final class RequestStore {
         return type(sequence) == IngressDescriptor.COMMAND && (RequestEntry.flags(bytes, offset(sequence)) & IngressDescriptor.FLAG_SESSION) != 0;
     }
 
-    /** For a member of an earlier release, which knows only queries that wait for the commands before them. */
+    /** Clears a query's unordered flag, for an older member that supports only queries that wait for earlier commands. */
     void order(final long sequence) {
         if (type(sequence) == IngressDescriptor.QUERY) {
             RequestEntry.flags(bytes, offset(sequence), 0);
         }
     }
 
-    /** @return whether a command is under way whose outcome would be lost with the connection. */
+    /** Returns true if a command without a session is in flight, whose outcome would be unknown if the connection were dropped. */
     boolean hasUnrepeatable() {
         for (long sequence = head; sequence < tail; sequence++) {
             if (isUnrepeatable(sequence)) {

@@ -3,8 +3,8 @@ package io.cairn.engine.rpc.client;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Holds a few requests back briefly while many others await their replies, so that they share a datagram (as Nagle's algorithm does). A datagram for
- * each request of a steady stream costs the leader more than the requests themselves. Owner: the thread of the client's network.
+ * Briefly holds back new requests while many others await replies, so that they share a datagram (like Nagle's algorithm). In a steady stream, one
+ * datagram per request would cost the leader more than the requests themselves. Owned by the client's network thread.
  */
 final class SendDelay {
     static final int OUTSTANDING_MIN = 32;
@@ -14,7 +14,10 @@ final class SendDelay {
     private final boolean isEnabled;
     private long sentNs;
 
-    /** @param isEnabled false for a thread that sleeps when idle: it batches while it wakes up, and cannot sleep for so short a time. */
+    /**
+     * @param isEnabled false for a network thread that sleeps when idle. Its wake-up latency already batches requests, and it cannot sleep this
+     *     briefly.
+     */
     SendDelay(final boolean isEnabled) {
         this.isEnabled = isEnabled;
     }

@@ -10,36 +10,39 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection to one member on which several callers take turns, one request at a time. Replies have no correlation id, so this works with members
- * of every release. It connects when there is a caller, and disconnects when there has been none for a while. Owner: the client's thread.
+ * A connection to one member that several callers share, one request at a time. It needs no correlation ids in replies, so it works with members of
+ * every release. It connects when there is a caller, and disconnects after being idle for a while. Owned by the client's network thread.
  */
 final class SharedChannel {
-    /** Longer than the interval at which an open iterator is kept alive. */
+    /** How long an unused connection stays open. This is longer than the keep-alive interval of an open iterator. */
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(15);
 
-    /** Requests that wait for different things get different connections. */
+    /** Each purpose has its own connection, so that a long poll does not delay other requests. */
     enum Purpose {
         /** Long polls for the watches that are up to date. */
         TAIL,
-        /** The other watches. */
+        /** Requests for the watches that are catching up. */
         CATCH_UP,
         /** Iterators and backups. */
         VERSIONS
     }
 
-    /** Each turn ends with one call of {@link #onReply} or {@link #onLost}, or with a null {@link #request}. */
+    /**
+     * A user of the channel. Each turn ends with one call of {@link #onReply}, {@link #onLost} or {@link #onDenied}, or when {@link #request} returns
+     * null.
+     */
     interface Caller {
-        /** @return the request, now that it is this caller's turn on an open connection; null for none. */
+        /** Returns the request to send now that it is this caller's turn on an open connection, or null to skip the turn. */
         byte[] request(MemberConnection connection, long nowNs);
 
         long replyTimeoutNs();
 
         void onReply(DirectBuffer reply, long nowNs);
 
-        /** @param isRejected whether the same request would fail again. */
+        /** Called if the connection fails or times out. {@code isRejected} is true if the same request would fail again. */
         void onLost(String reason, boolean isRejected, long nowNs);
 
-        /** In place of {@link #onLost}: the client's certificate lacks the role, at every member. */
+        /** Called instead of {@link #onLost} if the client's certificate lacks the role, in which case every member would deny the request. */
         default void onDenied(final String reason, final long nowNs) {
             onLost(reason, true, nowNs);
         }
@@ -51,7 +54,7 @@ final class SharedChannel {
     private final AdminChannel<DirectBuffer> channel;
     private final Deque<Caller> waiting = new ArrayDeque<>();
     private Caller current;
-    /** Of the current caller, until the connection has taken it. */
+    /** The current caller's request, until the connection has accepted it. */
     private byte[] unsent;
     private boolean wasOpen;
     private long usedNs;
@@ -79,7 +82,7 @@ final class SharedChannel {
         try {
             return exchange(nowNs);
         } catch (final RuntimeException ex) {
-            // An invalid target must not stop the thread that serves the others.
+            // An invalid target must not stop the network thread, which serves all other requests too.
             lose("member " + target + " cannot be reached: " + ex.getMessage(), true, nowNs);
             return 1;
         }
@@ -120,7 +123,10 @@ final class SharedChannel {
         return work;
     }
 
-    /** Only a new connection shows that the member has joined a cluster since, or starts another survey if it belongs to another. */
+    /**
+     * Returns true if the connection should be replaced. Only a new connection reveals that the member has since joined a cluster, or triggers
+     * another survey if it belongs to a different one.
+     */
     private boolean isOutdated(final MemberConnection connection, final long nowNs) {
         return connection.historyId() == 0 || !survey.admits(connection) && !survey.isPending(nowNs);
     }
@@ -133,7 +139,10 @@ final class SharedChannel {
         return caller;
     }
 
-    /** A connection that was open may have ended because of one request, so the callers that still wait get a new one. */
+    /**
+     * Drops the connection and fails the current request. If the connection had opened, that request may have been the cause, so the waiting callers
+     * get a new connection. Otherwise they fail too.
+     */
     void lose(final String reason, final boolean isRejected, final long nowNs) {
         channel.leave(nowNs);
         final int failedCount = wasOpen ? 0 : waiting.size();

@@ -3,7 +3,7 @@ package io.cairn.engine.rpc.client;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The connections that a client's watches and iterators share: at most one for each member and purpose. Owner: the client's thread. */
+/** The connections that a client's watches and iterators share: at most one for each member and purpose. Owned by the client's network thread. */
 final class SharedChannels {
     private final RemoteAgent agent;
     private final List<SharedChannel> channels = new ArrayList<>();

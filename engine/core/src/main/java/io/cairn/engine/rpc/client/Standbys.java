@@ -6,17 +6,18 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Idle connections to the members that serve none of this client's links. Each member says at once when it learns of another leader, so a link need
- * not wait for its own member to time out; and the link takes over the connection to the new leader, which saves it a handshake.
+ * Idle connections to the members that none of this client's links use. Each member reports a new leader as soon as it learns of one, so a link need
+ * not wait for its own member to time out. The link then takes over the standby connection to the new leader, which saves a handshake.
  *
- * <p>They are opened only for a client that goes on for a while: a program that sends one command is spared them. Owner: the client's thread.
+ * <p>Standbys are opened only after a client has been active for a while, so a program that sends one command does not pay for them. Owned by the
+ * client's network thread.
  */
 final class Standbys implements MemberConnection.Listener {
-    /** Enough for five members. In a larger cluster these still name the new leader. */
+    /** Enough for a cluster of five. In a larger cluster, these connections still report the new leader. */
     private static final int CONNECTIONS_MAX = 4;
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(2);
-    /** For a member that is full, or of a release that admits clients only while it leads. */
+    /** Retry delay for a member that refused the connection, for example because it is full or runs a release that admits clients only as leader. */
     private static final long RETRY_REFUSED_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final RemoteAgent agent;
@@ -24,7 +25,7 @@ final class Standbys implements MemberConnection.Listener {
     private final MemberConnection[] connections = new MemberConnection[Long.SIZE];
     private final long[] retryAtNs = new long[Long.SIZE];
     private final long[] retryNs = new long[Long.SIZE];
-    /** Mask of the members that have a connection, open or not. */
+    /** Bit set of the members that have a standby connection, open or not. */
     private long present;
 
     Standbys(final RemoteAgent agent, final ClusterView view, final long nowNs) {
@@ -34,9 +35,10 @@ final class Standbys implements MemberConnection.Listener {
     }
 
     /**
-     * @param isWanted whether any link wants standby connections.
-     * @param serving  mask of the members that links are connected to.
-     * @return amount of work done.
+     * Opens, polls and drops standby connections. Returns the amount of work done.
+     *
+     * @param isWanted true if any link wants standby connections.
+     * @param serving the bit set of the members that links are connected to.
      */
     int doWork(final boolean isWanted, final long serving, final long nowNs) {
         final long wanted = isWanted ? view.members() : 0;
@@ -71,9 +73,8 @@ final class Standbys implements MemberConnection.Listener {
     }
 
     /**
-     * Terms of different histories cannot be compared, so only members of one are listened to.
-     *
-     * @return the connection whose member names the leader of the highest term above the given one; null if there is none.
+     * Returns the connection that reports the leader of the highest term above the given one, or null if there is none. Only members of the given
+     * history count, because terms of different histories are not comparable.
      */
     MemberConnection newerLeader(final long historyId, final long term) {
         MemberConnection newest = null;
@@ -87,7 +88,7 @@ final class Standbys implements MemberConnection.Listener {
         return newest;
     }
 
-    /** @return the open connection to that member, which is the caller's from now on; null if there is none. */
+    /** Hands the open connection to the member over to the caller. Returns null if there is none. */
     MemberConnection take(final int id) {
         return isOpen(id) ? remove(id) : null;
     }
@@ -118,7 +119,7 @@ final class Standbys implements MemberConnection.Listener {
         }
     }
 
-    /** Closes all; {@link #doWork} opens them again. */
+    /** Closes all standby connections. {@link #doWork} reopens them. */
     void close() {
         while (present != 0) {
             drop(Long.numberOfTrailingZeros(present));

@@ -2,13 +2,13 @@ package io.cairn.engine.rpc.client;
 
 /**
  * A log entry as watches receive it. It is copied out of the reply once and shared by all watches that select it, so a slow watch does not keep the
- * whole reply alive.
+ * entire reply in memory.
  *
- * @param details null if the entry has none, or they were not requested.
- * @param command null if the entry has none that took effect.
+ * @param details the entry's details, or null if it has none or they were not requested.
+ * @param command the entry's command, or null if it has none that took effect.
  */
 record WatchedEntry(long index, long term, long timestampMs, long sessionId, long serial, byte[] details, byte[] command) {
-    /** About what the objects take on the heap. */
+    /** Approximate heap overhead of an entry's objects, in bytes. */
     private static final int OVERHEAD_BYTES = 128;
 
     WatchedEntry withoutCommand() {

@@ -9,8 +9,8 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * All watches of one client. It assigns each to a member, moves it when that member cannot serve it, and divides the buffer memory among them. Owner:
- * the client's thread.
+ * Manages all watches of one client. It assigns each to a member, moves it if that member cannot serve it, and divides the buffer memory among them.
+ * Owned by the client's network thread.
  */
 final class Watches {
     private static final long TOTAL_BUFFER_BYTES = 32 << 20;
@@ -23,30 +23,30 @@ final class Watches {
     private final List<ChangeFeed> feeds = new ArrayList<>();
     private final List<MemberWatches> members = new ArrayList<>();
     private final Queue<ChangeFeed> moving = new PriorityQueue<>((first, second) -> Long.signum(first.moveNs - second.moveNs));
-    /** New watches begin at the member that last served one. */
+    /** The member that last served a watch. New watches start there. */
     private String servingTarget;
     private volatile long bufferBytes = BUFFER_BYTES_MAX;
     private volatile boolean isChanged;
     private volatile Thread thread;
 
-    /** @param timeoutNs how long a watch waits for a member that is up to date. */
+    /** @param timeoutNs how long a watch waits for an up-to-date member before it fails. */
     Watches(final RemoteAgent agent, final long timeoutNs) {
         this.agent = agent;
         this.timeoutNs = timeoutNs;
     }
 
-    /** Any thread: a watch was started or ended, or has room again. */
+    /** Wakes the network thread because a watch has started, has ended, or has buffer space again. Any thread may call this. */
     void wake() {
         isChanged = true;
         agent.signal();
     }
 
-    /** Any thread: @return how much one watch may buffer. Its last entry may exceed that. */
+    /** Returns how many bytes one watch may buffer; its last entry may exceed the limit. Any thread may call this. */
     long bufferBytes() {
         return bufferBytes;
     }
 
-    /** Any thread. */
+    /** Returns true if the network runs on a thread other than the caller's. Any thread may call this. */
     boolean isRunByAnotherThread() {
         return thread != null && thread != Thread.currentThread();
     }
@@ -95,12 +95,12 @@ final class Watches {
         members.removeIf(MemberWatches::isUnused);
     }
 
-    /** @return the watches that read from this member now. */
+    /** Returns the active watches that are assigned to the member. */
     List<ChangeFeed> of(final MemberWatches member) {
         return feeds.stream().filter(feed -> feed.member == member && !feed.isDone()).toList();
     }
 
-    /** A request has ended, so the next one is due. */
+    /** Triggers scheduling of the next request, because one has ended. */
     void onRequestEnded() {
         isChanged = true;
     }
@@ -109,17 +109,17 @@ final class Watches {
         servingTarget = target;
     }
 
-    /** Moves a watch to the next member. @param why as for {@link ChangeFeed#skip}. */
+    /** Moves a watch to the next member. {@code why} is the member's refusal, or null if it gave no definite reason. */
     void skip(final ChangeFeed feed, final ChangesReply why, final long nowNs) {
         final List<String> targets = agent.targets();
         final String failed = feed.member.target();
-        // A paused watch has not asked this member, which may be back by the time that it does.
+        // A paused watch has not really tried this member, so do not count it as failed. It may be back when the watch resumes.
         final boolean isUntried = why == null && !(feed.isStarted() && feed.hasRoom());
         final boolean isLongPause = isUntried || feed.skip(failed, why, targets, timeoutNs, nowNs);
         move(feed, targets.get((targets.indexOf(failed) + 1) % targets.size()), nowNs + (isLongPause ? ROUND_PAUSE_NS : PAUSE_NS));
     }
 
-    /** Tries the same member again after a pause. */
+    /** Retries the watch on the same member after a pause. */
     void postpone(final ChangeFeed feed, final long nowNs) {
         move(feed, feed.member.target(), nowNs + PAUSE_NS);
     }
@@ -136,7 +136,7 @@ final class Watches {
         }
     }
 
-    /** Allocates nothing. */
+    /** Ends all watches without allocating, because the heap may be full. */
     void close() {
         for (int i = 0; i < feeds.size(); i++) {
             feeds.get(i).close();

@@ -1,4 +1,2 @@
-/**
- * The client's side of a connection: carries the requests of an embedded client to the leader, and retries them.
- */
+/** The client's side of a connection: carries requests from a client's rings to the leader and retries them, and serves its watches and iterators. */
 package io.cairn.engine.rpc.client;
