@@ -17,7 +17,7 @@ final class AdminCall implements ClientTask {
     private String explanation;
 
     /**
-     * @param context {@link ClientMessage#TO_APPLICATION} or {@link ClientMessage#TO_ENGINE}.
+     * @param context {@code ClientMessage.TO_APPLICATION} or {@code ClientMessage.TO_ENGINE}.
      * @param isOwnCluster true if the member must belong to the client's cluster.
      */
     AdminCall(
