@@ -14,10 +14,10 @@ import java.util.concurrent.TimeUnit;
  *
  * <pre>
  *   sender                                                  receiver
- *      │ ─── ASK(session id) ─────────────────────────────────►│   repeated until it is answered
- *      │ ◄── ANSWER(session id, nonce) ─────────────────────────│
- *   derives the key                                            │
- *      │ ─── message with the session id and a MAC ───────────►│   derives the key, and draws a new nonce for the next session
+ *      │ ─── ASK(session id) ───────────────────────────────►│   repeated until it is answered
+ *      │ ◄── ANSWER(session id, nonce) ──────────────────────│
+ *   derives the key                                          │
+ *      │ ─── message with the session id and a MAC ─────────►│   derives the key, and draws a new nonce for the next session
  * </pre>
  *
  * <p><b>Replay.</b> Both sides contribute random bytes to a key. The receiver accepts a new session only under its latest nonce, and replaces that
