@@ -8,7 +8,7 @@ import java.net.InetSocketAddress;
 
 /**
  * An incoming stream for which the driver was allowed to allocate term buffers. Owned by the driver's receiver thread; any thread may call
- * {@link #prove} and {@link #release}.
+ * {@link #prove}, {@link #end} and {@link #release}.
  */
 final class AdmittedStream {
     /**
@@ -22,14 +22,18 @@ final class AdmittedStream {
     private final int termLength;
     private final InetSocketAddress sender;
     private final FrameChecker checker;
+    private final boolean isAlwaysChecked;
     private final long admittedNs;
+    private volatile boolean isEnded;
     private volatile boolean isProven;
     private volatile boolean isReleased;
     private long heardNs;
     private boolean isDismissed;
     private boolean isAsked;
 
-    AdmittedStream(final SetupFlyweight setup, final InetSocketAddress sender, final long nowNs) {
+    /** @param isAlwaysChecked true if authentication does not make the sender trusted, as for a client whose role may be limited. */
+    AdmittedStream(final SetupFlyweight setup, final InetSocketAddress sender, final boolean isAlwaysChecked, final long nowNs) {
+        this.isAlwaysChecked = isAlwaysChecked;
         sessionId = setup.sessionId();
         streamId = setup.streamId();
         termLength = setup.termLength();
@@ -70,6 +74,16 @@ final class AdmittedStream {
         return isProven;
     }
 
+    /** Returns true if the stream's frames reach the driver unchecked. */
+    boolean isTrusted() {
+        return isProven && !isAlwaysChecked;
+    }
+
+    /** Records that the stream's connection is closed. If the stream is not trusted, only its end-of-stream frames still reach the driver. */
+    void end() {
+        isEnded = true;
+    }
+
     /** Drops all further datagrams of the stream unless it is authenticated, so that the driver times it out. */
     void dismiss() {
         isDismissed = true;
@@ -85,8 +99,13 @@ final class AdmittedStream {
         return isReleased || nowNs - heardNs > GONE_NS;
     }
 
-    boolean takes(final DataHeaderFlyweight frames, final int length) {
-        return isProven || !isDismissed && checker.takes(frames, length);
+    /** Returns how many bytes of the datagram the driver may have, or 0 if none. */
+    int take(final DataHeaderFlyweight frames, final int length) {
+        if (isTrusted()) {
+            return length;
+        }
+        final boolean isDropped = isProven ? isEnded && !DataHeaderFlyweight.isEndOfStream(frames) : isDismissed;
+        return isDropped ? 0 : checker.take(frames, length, isProven);
     }
 
     void takeBack() {

@@ -7,6 +7,7 @@ import io.aeron.protocol.DataHeaderFlyweight;
 import io.aeron.protocol.HeaderFlyweight;
 import io.aeron.protocol.SetupFlyweight;
 import org.agrona.BitUtil;
+import org.agrona.collections.LongArrayList;
 
 import java.nio.ByteOrder;
 
@@ -14,21 +15,24 @@ import static io.aeron.logbuffer.FrameDescriptor.FRAME_ALIGNMENT;
 import static io.aeron.protocol.DataHeaderFlyweight.HEADER_LENGTH;
 
 /**
- * Validates the Aeron frames of an unauthenticated stream. The driver copies a datagram to the term offset that the datagram names, and the driver
- * and the subscriber then trust its frame lengths. A length that points outside the term makes every later duty cycle of the driver fail.
+ * Validates the Aeron frames of a stream that is not trusted. The driver copies a datagram to the term offset that the datagram names, and the
+ * driver and the subscriber trust its frame lengths. A length that points outside the term makes every later duty cycle of the driver fail.
  *
- * <p>A datagram must therefore consist of complete frames and start where the previous one ended. If two overlapped, the payload of one could be read
- * as a header. Senders retransmit from the start of a gap, so this order does not prevent recovery from loss.
+ * <p>A datagram must therefore consist of complete frames, and must not overlap an earlier one, or the payload of one could be read as a header. An
+ * unauthenticated peer must send in order, which still lets it recover from loss. For an authenticated client the checker remembers what has arrived
+ * after a gap, and cuts a retransmission where it reaches those bytes.
  *
  * <p>Owned by the driver's receiver thread.
  */
 final class FrameChecker {
     private static final int TERMS_MAX = 1 << 30;
-    private static final int MALFORMED = -1;
+    private static final int RANGES_MAX = 64;
 
     private final int sessionId;
     private final int initialTermId;
     private final int termLength;
+    /** The start and end positions of the ranges that have arrived after {@link #nextPosition}, in ascending order. */
+    private final LongArrayList ranges = new LongArrayList();
     private long nextPosition;
     private long positionBefore;
 
@@ -62,39 +66,67 @@ final class FrameChecker {
         return (long)(termId - initialTermId) * termLength + termOffset;
     }
 
-    /** Returns true if the datagram is a valid heartbeat, or holds valid frames at the expected position. It must be at least one header long. */
-    boolean takes(final DataHeaderFlyweight frames, final int length) {
+    /** Returns how many bytes of the datagram the driver may have, or 0 if none. The datagram must be at least one header long. */
+    int take(final DataHeaderFlyweight frames, final int length, final boolean allowsGaps) {
         positionBefore = nextPosition;
-        if (!isInTerm(frames.termOffset(), termLength)) {
-            return false;
-        }
         final long position = position(frames.termId(), frames.termOffset());
+        if (!isInTerm(frames.termOffset(), termLength) || position < nextPosition) {
+            return 0;
+        }
         if (DataHeaderFlyweight.isHeartbeat(frames, length)) {
-            return position >= nextPosition;
+            return length;
         }
-        final int covered = position == nextPosition ? coveredBytes(frames, length, termLength - frames.termOffset()) : MALFORMED;
-        if (covered == MALFORMED) {
-            return false;
+        int next = 0;
+        while (next < ranges.size() && ranges.getLong(next + 1) <= position) {
+            next += 2;
         }
-        nextPosition += covered;
-        return true;
+        if (position > nextPosition && (!allowsGaps || ranges.size() == 2 * RANGES_MAX)) {
+            return 0;
+        }
+        final long room = Math.min(termLength - frames.termOffset(), next < ranges.size() ? ranges.getLong(next) - position : Long.MAX_VALUE);
+        final int takenLength = next < ranges.size() ? (int)Math.max(0, Math.min(length, room)) : length;
+        final int covered = takenLength == 0 ? 0 : coveredBytes(frames, takenLength, (int)room);
+        if (covered == 0) {
+            return 0;
+        }
+        record(position, position + covered, next);
+        return takenLength;
     }
 
-    /** Undoes the last call of {@link #takes}, because the driver discarded that datagram. */
+    /** Adds a range before the one at index {@code next}, and merges it with its neighbours. */
+    private void record(final long start, final long end, final int next) {
+        final boolean joinsNext = next < ranges.size() && ranges.getLong(next) == end;
+        final long mergedEnd = joinsNext ? ranges.getLong(next + 1) : end;
+        if (joinsNext) {
+            ranges.removeAt(next + 1);
+            ranges.removeAt(next);
+        }
+        if (start == nextPosition) {
+            nextPosition = mergedEnd;
+        } else if (next > 0 && ranges.getLong(next - 1) == start) {
+            ranges.setLong(next - 1, mergedEnd);
+        } else {
+            ranges.addLong(next, start);
+            ranges.addLong(next + 1, mergedEnd);
+        }
+    }
+
+    /** Undoes the last call of {@link #take}, because the driver has no image for the stream. */
     void takeBack() {
+        ranges.clear();
         nextPosition = positionBefore;
     }
 
     /**
-     * Returns how many bytes of the term the datagram's frames cover, or {@code MALFORMED}. A padding frame is sent as its header alone, at the end
-     * of a datagram.
+     * Returns how many bytes of the term the datagram's frames cover, or 0 if they are malformed. A padding frame is sent as its header alone, at the
+     * end of a datagram.
      */
-    private int coveredBytes(final DataHeaderFlyweight frames, final int length, final int restOfTerm) {
+    private int coveredBytes(final DataHeaderFlyweight frames, final int length, final int room) {
         int at = 0;
         while (at + HEADER_LENGTH <= length) {
             final int frameLength = frames.getInt(at, ByteOrder.LITTLE_ENDIAN);
-            if (frameLength < HEADER_LENGTH || frameLength > restOfTerm - at || FrameDescriptor.frameSessionId(frames, at) != sessionId) {
-                return MALFORMED;
+            if (frameLength < HEADER_LENGTH || frameLength > room - at || FrameDescriptor.frameSessionId(frames, at) != sessionId) {
+                return 0;
             }
             final int end = at + BitUtil.align(frameLength, FRAME_ALIGNMENT);
             if (FrameDescriptor.frameType(frames, at) == HeaderFlyweight.HDR_TYPE_PAD && at + HEADER_LENGTH == length) {
@@ -102,6 +134,6 @@ final class FrameChecker {
             }
             at = end;
         }
-        return at == length ? length : MALFORMED;
+        return at == length ? length : 0;
     }
 }

@@ -26,17 +26,21 @@ public final class Gate {
 
     /** Largest term buffer of a client stream without a token. Aeron needs this size for its maximum message length, which is an eighth of a term. */
     private static final int CLIENT_TERM_LENGTH_MAX = 128 << 20;
+    /** TLS carries messages of any length in short frames, so its clients need no larger term buffer. */
+    private static final int TLS_TERM_LENGTH_MAX = 1 << 20;
     /** Largest term buffer of a control stream without a token. It holds eight datagrams of the maximum size. */
     private static final int CONTROL_TERM_LENGTH_MAX = 1 << 19;
 
     private final List<byte[]> keys;
     private final boolean guardsClients;
     private final boolean guardsMembers;
+    private final boolean requiresTls;
     private final AtomicLong refused = new AtomicLong();
     private volatile PendingStreams clients;
     private volatile PendingStreams members;
 
-    private Gate(final Authenticator authenticator, final boolean guardsClients, final boolean guardsMembers) {
+    private Gate(final Authenticator authenticator, final boolean guardsClients, final boolean guardsMembers, final boolean requiresTls) {
+        this.requiresTls = requiresTls;
         keys = authenticator instanceof SharedSecret secret ? secret.keysFor(AdmissionToken.PURPOSE) : List.of();
         this.guardsClients = guardsClients;
         this.guardsMembers = guardsMembers;
@@ -44,7 +48,7 @@ public final class Gate {
 
     /** Creates the gate of a client, which guards no port. The authenticator may be null. */
     public static Gate ofClient(final Authenticator authenticator) {
-        return new Gate(authenticator, false, false);
+        return new Gate(authenticator, false, false, false);
     }
 
     /**
@@ -54,16 +58,16 @@ public final class Gate {
      * @param isProofRequired true if other members must authenticate.
      */
     public static Gate ofMember(final Authenticator authenticator, final boolean isProofRequired) {
-        return new Gate(authenticator, authenticator != null, isProofRequired);
+        return new Gate(authenticator, authenticator != null, isProofRequired, false);
     }
 
     /**
-     * Creates the gate of a member that requires TLS, which guards all ports.
+     * Creates the gate of a member that requires TLS. It guards all ports, and checks the frames of clients even after they have authenticated.
      *
      * @param authenticator the shared secret for admission tokens, or null if the member has none.
      */
     public static Gate ofTlsMember(final Authenticator authenticator) {
-        return new Gate(authenticator, true, true);
+        return new Gate(authenticator, true, true, true);
     }
 
     /** Returns true if there is a shared secret from which to make admission tokens. */
@@ -87,15 +91,16 @@ public final class Gate {
             return null;
         }
         if (port == Port.BULK) {
-            return new PortGate(newPass(), this::admitsFromHostOfMember, refused);
+            return new PortGate(newPass(), this::admitsFromHostOfMember, false, refused);
         }
-        final PendingStreams room = new PendingStreams(port == Port.CLIENTS ? CLIENT_TERM_LENGTH_MAX : CONTROL_TERM_LENGTH_MAX, roomBytes);
+        final int clientTermLengthMax = requiresTls ? TLS_TERM_LENGTH_MAX : CLIENT_TERM_LENGTH_MAX;
+        final PendingStreams room = new PendingStreams(port == Port.CLIENTS ? clientTermLengthMax : CONTROL_TERM_LENGTH_MAX, roomBytes);
         if (port == Port.CLIENTS) {
             clients = room;
         } else {
             members = room;
         }
-        return new PortGate(newPass(), room, refused);
+        return new PortGate(newPass(), room, requiresTls && port == Port.CLIENTS, refused);
     }
 
     private boolean admitsFromHostOfMember(final AdmittedStream stream, final long nowNs) {
@@ -109,6 +114,14 @@ public final class Gate {
     /** Called by the Sequencer when the client of this Aeron session has authenticated. */
     public void onClientProven(final int sessionId) {
         prove(clients, sessionId);
+    }
+
+    /** Called by the Sequencer when the connection on this Aeron session is closed, so that its client cannot keep the stream's memory. */
+    public void onClientGone(final int sessionId) {
+        final PendingStreams room = clients;
+        if (room != null) {
+            room.end(sessionId);
+        }
     }
 
     /** Called by the Sequencer when an authenticated message, not a replay, has arrived in this Aeron session on the control port. */

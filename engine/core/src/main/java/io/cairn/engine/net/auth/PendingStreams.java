@@ -98,6 +98,15 @@ final class PendingStreams implements PortGate.Admission {
         }
     }
 
+    /** Marks the connection of an Aeron session as closed. Any thread may call this. */
+    void end(final int sessionId) {
+        for (final AdmittedStream stream : streams) {
+            if (stream.sessionId() == sessionId) {
+                stream.end();
+            }
+        }
+    }
+
     /** Marks an Aeron session as authenticated. Has no effect if the session was admitted with a token. */
     void prove(final int sessionId) {
         for (final AdmittedStream stream : streams) {

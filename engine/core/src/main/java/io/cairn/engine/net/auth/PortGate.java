@@ -43,9 +43,12 @@ public final class PortGate {
     private final Admission admission;
     private final AtomicLong refused;
     private final Int2ObjectHashMap<AdmittedStream> bySession = new Int2ObjectHashMap<>();
+    private final boolean isAlwaysChecked;
     private long sweptNs;
+    private int takenLength;
 
-    PortGate(final AdmissionToken pass, final Admission admission, final AtomicLong refused) {
+    PortGate(final AdmissionToken pass, final Admission admission, final boolean isAlwaysChecked, final AtomicLong refused) {
+        this.isAlwaysChecked = isAlwaysChecked;
         this.pass = pass;
         this.admission = admission;
         this.refused = refused;
@@ -66,10 +69,10 @@ public final class PortGate {
             if (!known.isOf(sender, setup.streamId())) {
                 return refuse();
             }
-            // An unauthenticated peer's frames are checked against its first setup frame, so the driver must never see a second one.
-            return known.isProven() ? take(known, nowNs) : Verdict.DROP;
+            // Frames that are not trusted are checked against the first setup frame, so the driver must never see a second one.
+            return known.isTrusted() ? take(known, nowNs) : Verdict.DROP;
         }
-        final AdmittedStream stream = new AdmittedStream(setup, sender, nowNs);
+        final AdmittedStream stream = new AdmittedStream(setup, sender, isAlwaysChecked, nowNs);
         if (hasPass) {
             stream.prove();
         } else if (!admission.admits(stream, nowNs)) {
@@ -90,7 +93,13 @@ public final class PortGate {
             // Ask for the setup frame, so that a stream resumes after its receiver has restarted.
             return DataHeaderFlyweight.isEndOfStream(frames) ? Verdict.DROP : Verdict.ASK;
         }
-        return stream.isOf(sender, frames.streamId()) && stream.takes(frames, length) ? take(stream, nowNs) : refuse();
+        takenLength = stream.isOf(sender, frames.streamId()) ? stream.take(frames, length) : 0;
+        return takenLength > 0 ? take(stream, nowNs) : refuse();
+    }
+
+    /** Returns how many bytes of the datagram that {@link #onData} has just accepted the driver may have. */
+    public int takenLength() {
+        return takenLength;
     }
 
     /** Called if the driver discarded the last accepted datagram because the image did not exist yet. Lets its retransmission pass. */

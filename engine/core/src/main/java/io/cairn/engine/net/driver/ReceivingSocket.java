@@ -121,7 +121,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         if (verdict != Verdict.TAKE) {
             return 0;
         }
-        final int takenBytes = super.onDataPacket(frames, buffer, length, sender, transportIndex);
+        final int takenBytes = super.onDataPacket(frames, buffer, gate == null ? length : gate.takenLength(), sender, transportIndex);
         if (takenBytes == 0 && gate != null) {
             gate.onTooEarly(frames.sessionId());
         }

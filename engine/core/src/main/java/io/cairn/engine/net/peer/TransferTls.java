@@ -47,9 +47,11 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
 
     /** Queues a return frame for one of the Snapshotter's senders. Called by the Sequencer. */
     void onReturn(final DirectBuffer buffer, final int offset, final int length) {
-        final byte[] frame = new byte[length];
-        buffer.getBytes(offset, frame);
-        arrived.offer(frame);
+        if (length <= frameBytesMax()) {
+            final byte[] frame = new byte[length];
+            buffer.getBytes(offset, frame);
+            arrived.offer(frame);
+        }
     }
 
     /** Sends the return frames that the Snapshotter's receiver has queued. Called by the Sequencer; returns the amount of work done. */

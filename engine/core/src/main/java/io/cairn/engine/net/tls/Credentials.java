@@ -14,6 +14,8 @@ import javax.net.ssl.TrustManager;
 /** One version of a member's or client's certificate, key and trusted CAs. Immutable: a reload creates a new instance. */
 final class Credentials {
     private static final String PROTOCOL = "TLSv1.3";
+    /** Seven days (RFC 8446, 4.6.1). */
+    private static final int TICKET_LIFETIME_MAX_S = 604_800;
 
     private final SSLContext context;
     /** The chain and the authorities are null if the application supplied the {@code SSLContext}. */
@@ -38,6 +40,8 @@ final class Credentials {
             authorities = new Authorities(trusted);
             context = SSLContext.getInstance(PROTOCOL);
             context.init(new KeyManager[] {new SingleKeyManager(chain, key)}, new TrustManager[] {authorities}, null);
+            // The JDK issues no ticket for a session that may outlive one. A resumed session would skip the check of the host name.
+            context.getServerSessionContext().setSessionTimeout(TICKET_LIFETIME_MAX_S + 1);
         } catch (final GeneralSecurityException | IOException ex) {
             throw keyFile.error("cannot be used by this JDK (" + ex.getMessage() + "): use RSA, ECDSA with P-256 or P-384, or Ed25519");
         }

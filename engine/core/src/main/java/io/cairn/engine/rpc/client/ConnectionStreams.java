@@ -51,8 +51,10 @@ final class ConnectionStreams {
 
     /** Asks the driver for both streams, without blocking. {@code place} is the member's ADDRESS:PORT, or its id over shared memory. */
     void request(final String place) throws IOException {
+        // TLS carries a message of any length in short frames.
+        final int termLength = settings.tls() == null ? settings.termLength() : Math.min(settings.termLength(), TransportChannels.CLIENT_TERM_LENGTH);
         final ChannelUriStringBuilder requests = new ChannelUriStringBuilder()
-            .termLength(TransportChannels.termLength(settings.termLength(), settings.mtuLength()))
+            .termLength(TransportChannels.termLength(termLength, settings.mtuLength()))
             .sparse(true);
         if (settings.isSharedMemory()) {
             subscriptionId = aeron.asyncAddSubscription(CommonContext.IPC_CHANNEL, responseStream);

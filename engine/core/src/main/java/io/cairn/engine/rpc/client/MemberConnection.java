@@ -4,11 +4,13 @@ import io.aeron.ControlledFragmentAssembler;
 import io.aeron.Publication;
 import io.aeron.exceptions.AeronException;
 import io.aeron.logbuffer.ControlledFragmentHandler.Action;
+import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
 import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.ConnectionMac;
 import io.cairn.engine.net.driver.AeronSource;
+import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.net.tls.PublicationSink;
 import io.cairn.engine.net.tls.TlsEnd;
 import io.cairn.engine.net.tls.TlsFailure;
@@ -219,7 +221,7 @@ final class MemberConnection {
             }
         }
         final long limitNs = (state == State.FINDING ? FINDING_NS : state == State.SECURING ? TLS_HANDSHAKE_NS : HANDSHAKE_NS) +
-            ALLOCATION_NS_PER_BYTE * settings.termLength();
+            ALLOCATION_NS_PER_BYTE * (settings.tls() == null ? settings.termLength() : TransportChannels.CLIENT_TERM_LENGTH);
         if (state != State.OPEN && state != State.CLOSED && nowNs - stateNs > limitNs) {
             fail(explanation);
         }
@@ -562,7 +564,8 @@ final class MemberConnection {
 
     /** Returns how many bytes of entries fit in the longest message. */
     int messageBytesMax() {
-        return streams.publication().maxMessageLength() - ClientCodec.PREFIX_LENGTH;
+        final int widest = tls == null ? 0 : FrameDescriptor.computeMaxMessageLength(settings.termLength());
+        return Math.max(widest, streams.publication().maxMessageLength()) - ClientCodec.PREFIX_LENGTH;
     }
 
     /** Returns the history that the member's log indexes belong to, or 0 if it has not joined a cluster. Valid once the connection is open. */

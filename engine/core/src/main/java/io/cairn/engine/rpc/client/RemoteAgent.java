@@ -85,7 +85,7 @@ public final class RemoteAgent implements Agent {
         final NanoClock clock) {
         this.settings = settings;
         narrowSettings = settings.withTermLength(Math.min(settings.termLength(), TransportChannels.CLIENT_TERM_LENGTH));
-        connectionSettings = narrowSettings;
+        connectionSettings = settings.tls() == null ? narrowSettings : settings;
         this.errorHandler = errorHandler;
         this.clock = clock;
         view = new ClusterView(settings);

@@ -269,6 +269,7 @@ public final class ClientGateway implements RequestSource {
         publishClients();
         if (bySession.get(client.image().sessionId()) == client) {
             bySession.remove(client.image().sessionId());
+            source.gate().onClientGone(client.image().sessionId());
             assembler.freeSessionBuffer(client.image().sessionId());
         }
     }

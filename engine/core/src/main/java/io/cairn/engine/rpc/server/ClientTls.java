@@ -1,6 +1,6 @@
 package io.cairn.engine.rpc.server;
 
-import io.aeron.logbuffer.FrameDescriptor;
+import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.net.tls.RefusalLog;
 import io.cairn.engine.net.tls.TlsEnd;
 import io.cairn.engine.net.tls.TlsFrame;
@@ -9,6 +9,9 @@ import io.cairn.engine.net.tls.TlsSession;
 
 /** The member's end of one client's TLS session, and the checks of that client's role. Owned by the Sequencer thread. */
 final class ClientTls {
+    /** Room for the headers of a message and a request, and for padding. */
+    private static final int HEADER_BYTES_MAX = 1_024;
+
     private final TlsSession session;
     private final RefusalLog refusals;
     private final String client;
@@ -23,7 +26,7 @@ final class ClientTls {
             TlsEnd.GATEWAY,
             new TlsPeer(client, null),
             new TlsFrame(TlsEnd.GATEWAY, 0, 0, 0, request.connectionId()),
-            FrameDescriptor.computeMaxMessageLength(request.image().termBufferLength()),
+            Math.max(settings.requestBytesMax(), AdminHandler.REQUEST_BYTES_MAX) + HEADER_BYTES_MAX,
             wakeSequencer);
     }
 

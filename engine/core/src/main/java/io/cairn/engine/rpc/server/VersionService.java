@@ -14,7 +14,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -42,6 +42,8 @@ public final class VersionService implements AutoCloseable {
     private final LongSupplier appliedIndex;
     /** Version ids must be unpredictable, because the id is all that a client needs to read a version. */
     private final SecureRandom ids = new SecureRandom();
+    /** Requests that are not answered yet. The executor's queue also holds timers. */
+    private final AtomicInteger openCount = new AtomicInteger();
     private final Map<Long, Held> versions = new HashMap<>();
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, VersionService::newThread);
 
@@ -86,12 +88,25 @@ public final class VersionService implements AutoCloseable {
      * @param answer called once, on any thread.
      */
     public void ask(final VersionRequest request, final String client, final Consumer<byte[]> answer) {
-        if (request == null || executor.getQueue().size() > QUESTIONS_MAX) {
+        if (request == null || openCount.get() >= QUESTIONS_MAX) {
             answer.accept(VersionReply.without(VersionReply.ELSEWHERE, request == null ? "malformed request" : "too many requests").encode());
             return;
         }
+        openCount.incrementAndGet();
+        schedule(request, client, answer, 0);
+    }
+
+    /** A request for an entry that is not applied yet is rescheduled with backoff, so that it does not delay other requests. */
+    private void schedule(final VersionRequest request, final String client, final Consumer<byte[]> answer, final long delayNs) {
         try {
-            executor.execute(() -> answer.accept(reply(request, client).encode()));
+            executor.schedule(() -> {
+                if (request.versionId() == 0 && appliedIndex.getAsLong() < request.leastIndex() && 2 * delayNs < CATCH_UP_NS) {
+                    schedule(request, client, answer, Math.max(PAUSE_NS, 2 * delayNs));
+                } else {
+                    openCount.decrementAndGet();
+                    answer.accept(reply(request, client).encode());
+                }
+            }, delayNs, TimeUnit.NANOSECONDS);
         } catch (final RejectedExecutionException ex) {
             answer.accept(VersionReply.without(VersionReply.ELSEWHERE, "member is shutting down").encode());
         }
@@ -105,7 +120,7 @@ public final class VersionService implements AutoCloseable {
                     return VersionReply.without(VersionReply.ELSEWHERE,
                         "this client has " + CLIENT_VERSIONS_MAX + " iterators open at this member, which is the limit: close some");
                 }
-                if (versions.size() >= VERSIONS_MAX || !catchesUp(request.leastIndex())) {
+                if (versions.size() >= VERSIONS_MAX || appliedIndex.getAsLong() < request.leastIndex()) {
                     return VersionReply.without(VersionReply.ELSEWHERE, "this member holds " + versions.size() +
                         " versions for readers, and has applied entry " + appliedIndex.getAsLong());
                 }
@@ -137,17 +152,6 @@ public final class VersionService implements AutoCloseable {
                 held.version.close();
             }
         }
-    }
-
-    private boolean catchesUp(final long index) {
-        final long startNs = System.nanoTime();
-        while (appliedIndex.getAsLong() < index) {
-            if (System.nanoTime() - startNs > CATCH_UP_NS) {
-                return false;
-            }
-            LockSupport.parkNanos(PAUSE_NS);
-        }
-        return true;
     }
 
     private void awaitEnd(final long id) {

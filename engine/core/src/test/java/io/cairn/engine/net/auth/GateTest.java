@@ -112,6 +112,19 @@ final class GateTest {
     }
 
     @Test
+    void shouldKeepCheckingAClientOfAMemberThatRequiresTls() {
+        final Gate tls = Gate.ofTlsMember(null);
+        final PortGate port = tls.open(Gate.Port.CLIENTS, () -> roomBytes);
+        assertEquals(TAKE, ask(port, ONE, TERM));
+        assertEquals(DROP, ask(port, ONE, 2 * MIB));
+        tls.onClientProven(1);
+        assertEquals(DROP, port.onData(Frames.data(1, STREAM, 0, 2 * TERM, 64), 64, ONE, nowNs));
+        assertEquals(TAKE, port.onData(Frames.data(1, STREAM, 64, 64, 64), 64, ONE, nowNs));
+        tls.onClientGone(1);
+        assertEquals(DROP, port.onData(Frames.data(1, STREAM, 0, 64, 64), 64, ONE, nowNs));
+    }
+
+    @Test
     void shouldBoundTheMemoryOfStrangers() {
         assertEquals(0, admittedOfAHundred(ONE, 256 * MIB));
         assertEquals(DROP, ask(control, ONE, MIB));

@@ -1,0 +1,41 @@
+package io.cairn.engine.rpc.server;
+
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.rpc.protocol.VersionReply;
+import io.cairn.engine.rpc.protocol.VersionRequest;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+@Timeout(60)
+final class VersionServiceTest {
+    private static CompletableFuture<VersionReply> open(final VersionService service, final long leastIndex) {
+        final CompletableFuture<VersionReply> reply = new CompletableFuture<>();
+        service.ask(
+            new VersionRequest(0, VersionRequest.STATE, leastIndex, true, new byte[0]), "client",
+            bytes -> reply.complete(VersionReply.decode(new UnsafeBuffer(bytes))));
+        return reply;
+    }
+
+    @Test
+    void shouldServeAnyNumberOfShortIteratorsWhileOthersWaitForAnEntry(@TempDir final Path dir) {
+        try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"));
+            VersionService service = new VersionService(engine::readView, null, () -> 1)) {
+            // Waiting for these one after the other would exceed the timeout.
+            final List<CompletableFuture<VersionReply>> early = IntStream.range(0, 200).mapToObj(i -> open(service, Long.MAX_VALUE)).toList();
+            for (int i = 0; i < 1_200; i++) {
+                assertEquals(VersionReply.OK, open(service, 1).join().code());
+            }
+            early.forEach(reply -> assertEquals(VersionReply.ELSEWHERE, reply.join().code()));
+        }
+    }
+}
