@@ -6,8 +6,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /**
- * Keys have no limit in Kafka Streams. One that is longer than {@link #PREFIX_BYTES} is stored as that prefix and its SHA-256; the value begins with
- * the length of the rest of the key and that rest. Keys with the same prefix are neighbours in the tree, and {@link TreeScan} sorts them.
+ * Encodes keys longer than {@link #PREFIX_BYTES}, since Kafka Streams does not limit key length. Such a key is stored as its prefix followed by the
+ * SHA-256 of the full key. The stored value starts with the length of the key's remainder and the remainder itself. Long keys with the same prefix
+ * are adjacent in the tree, and {@link TreeScan} sorts them.
  */
 final class LongKeys {
     static final int PREFIX_BYTES = 32 << 10;
@@ -17,7 +18,7 @@ final class LongKeys {
     private LongKeys() {
     }
 
-    /** True of a long key and of its stored form. */
+    /** Returns true if the key exceeds the prefix length. The result is the same for a key and its stored form. */
     static boolean isLong(final byte[] key) {
         return key.length > PREFIX_BYTES;
     }
@@ -45,14 +46,14 @@ final class LongKeys {
         return Arrays.copyOfRange(storedValue, Integer.BYTES + ByteBuffer.wrap(storedValue).getInt(), storedValue.length);
     }
 
-    /** Sorts before the stored forms of all long keys with the prefix of this one, and after every smaller key. */
+    /** Returns a bound that sorts before all stored long keys with this key's prefix, and after every smaller key. */
     static byte[] beforeGroup(final byte[] key) {
         final byte[] bound = Arrays.copyOf(key, PREFIX_BYTES + 1);
         bound[PREFIX_BYTES] = 0;
         return bound;
     }
 
-    /** Sorts after the stored forms of all long keys with the prefix of this one, and before every greater key. */
+    /** Returns a bound that sorts after all stored long keys with this key's prefix, and before every greater key. */
     static byte[] afterGroup(final byte[] key) {
         final byte[] bound = Arrays.copyOf(key, PREFIX_BYTES + HASH_BYTES + 1);
         Arrays.fill(bound, PREFIX_BYTES, bound.length, (byte)-1);

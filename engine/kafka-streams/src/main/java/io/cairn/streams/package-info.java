@@ -1,5 +1,5 @@
 /**
- * State stores of Kafka Streams in Cairn's pages: {@link io.cairn.streams.CairnStores} makes them one by one,
- * {@link io.cairn.streams.CairnDslStoreSuppliers} all that a topology has.
+ * Kafka Streams state stores backed by Cairn. {@link io.cairn.streams.CairnStores} creates individual stores, and
+ * {@link io.cairn.streams.CairnDslStoreSuppliers} makes Cairn the default for a topology.
  */
 package io.cairn.streams;
