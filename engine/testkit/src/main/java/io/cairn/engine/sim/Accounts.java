@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Transactions on accounts whose balances add up to zero. A batch often moves money between a body's reads and its commit, so a transaction that
- * misses a conflict, or a read of more than one version, changes the sum. Owner: one thread.
+ * A workload of transactions on accounts whose balances must sum to zero. A concurrent batch often transfers money between a transaction's reads and
+ * its commit, so a missed conflict or an inconsistent read changes the sum. Single-threaded.
  */
 final class Accounts {
     private static final String PREFIX = "b";
@@ -45,7 +45,10 @@ final class Accounts {
         return true;
     }
 
-    /** Also deletes the accounts that the scan did not find, so it must notice one that appears in its range. */
+    /**
+     * Moves the first half of the accounts into one account. It also deletes accounts that its scan did not find, so a phantom in that range must
+     * cause a conflict.
+     */
     private Boolean merge(final KeyValueStore store, final Transaction transaction) {
         final long sum = sumOfFirstHalf(transaction);
         interfere(store);
@@ -90,7 +93,7 @@ final class Accounts {
         return Rows.bytes(PREFIX + account);
     }
 
-    /** @return 0 for an absent value. */
+    /** Parses a decimal value; an absent value counts as 0. */
     static long number(final byte[] value) {
         return value == null ? 0 : Long.parseLong(Rows.text(value));
     }

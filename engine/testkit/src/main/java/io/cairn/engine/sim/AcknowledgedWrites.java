@@ -3,9 +3,7 @@ package io.cairn.engine.sim;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * The acknowledged writes of the current history to keys that are written once and never removed: none may be missing. Owner: one thread.
- */
+/** Checks that no acknowledged write is lost. It tracks keys that are written once and never removed. Single-threaded. */
 final class AcknowledgedWrites {
     private final Map<String, Long> indexByKey = new LinkedHashMap<>();
     private final Coverage coverage;
@@ -15,7 +13,7 @@ final class AcknowledgedWrites {
         this.coverage = coverage;
     }
 
-    /** Any command was acknowledged. */
+    /** Records the log index of an acknowledged command of any kind. */
     void onCommand(final long index) {
         lastIndex = Math.max(lastIndex, index);
     }
@@ -24,12 +22,12 @@ final class AcknowledgedWrites {
         indexByKey.put(key, index);
     }
 
-    /** @return highest index of an acknowledged command. */
+    /** Returns the highest log index of any acknowledged command. */
     long lastIndex() {
         return lastIndex;
     }
 
-    /** Checks a state that claims to include the entries up to an index. */
+    /** Checks that a state contains every tracked write that was acknowledged at or before {@code upToIndex}. */
     void check(final Rows rows, final long upToIndex, final String where) {
         indexByKey.forEach((key, index) -> {
             if (index <= upToIndex) {
@@ -41,7 +39,7 @@ final class AcknowledgedWrites {
         });
     }
 
-    /** A new history continues after this index. */
+    /** Forgets the writes after {@code restoredIndex}, which a restore from backup has rolled back. */
     void onRestored(final long restoredIndex) {
         final int before = indexByKey.size();
         indexByKey.values().removeIf(index -> index > restoredIndex);

@@ -18,14 +18,14 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 
 /**
- * A user of the blocking store, beside the asynchronous clients: transactions and reads on the caller's thread, on {@link Accounts},
- * {@link StoredRows} and the keys whose history must be linearizable. Owner: one thread.
+ * Simulates an application that uses the blocking store API alongside the asynchronous clients. It runs transactions and local reads on
+ * {@link Accounts}, {@link StoredRows} and the keys that are checked for linearizability. Single-threaded.
  */
 final class Application {
     private static final int CLIENT_ID = 100;
     private static final long CALL_MAX_NS = 400 * Timeline.MS;
     private static final long PAUSE_MAX_NS = 10 * Timeline.MS;
-    /** The store sleeps in real time between the attempts of a transaction, so a body does nothing after so many. */
+    /** After this many attempts a transaction body does nothing, because the store sleeps in real time between retries. */
     private static final int ATTEMPTS_MAX = 3;
 
     private final List<SimulatedMember> members;
@@ -50,7 +50,7 @@ final class Application {
         rows = new StoredRows(mix.variant(), random.split(), coverage);
     }
 
-    /** Makes a call if one is due. The simulation advances meanwhile, at most until {@code untilNs}. */
+    /** Makes a blocking store call if one is due. The simulation advances during the call, at most until {@code untilNs}. */
     void step(final long untilNs) {
         if (host.simulatedNs() < dueNs) {
             return;
@@ -71,7 +71,7 @@ final class Application {
         }
     }
 
-    /** @return a member that still takes itself for the leader although another has committed more, so that its state is stale; or null. */
+    /** Returns a stale leader, meaning one that has committed less than another member, or null if there is none. */
     private SimulatedMember deposedLeader() {
         final long committed = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().committedIndex()).max().orElse(0);
         return members.stream()
@@ -131,7 +131,7 @@ final class Application {
         return value[0];
     }
 
-    /** The other clients increment the same key meanwhile. */
+    /** Increments a counter in a transaction while the other clients increment the same key. */
     private void increment(final KeyValueStore store) {
         final byte[] key = Rows.bytes("n0");
         final long startNs = host.simulatedNs();
@@ -156,7 +156,7 @@ final class Application {
         history.add(new Operation(CLIENT_ID, kind, key, null, null, 1, startNs, endNs, outcome, result, null));
     }
 
-    /** @return the result of the attempt that committed; null if none did. */
+    /** Runs a transaction with a limited number of attempts. Returns the body's result, or null if no attempt committed. */
     static <T> T transact(final KeyValueStore store, final Coverage coverage, final Function<Transaction, T> body) {
         final int[] attempts = new int[1];
         final T result = store.transaction(transaction -> ++attempts[0] > ATTEMPTS_MAX ? null : body.apply(transaction));
@@ -169,7 +169,7 @@ final class Application {
         rows.onRestored(restored);
     }
 
-    /** Checks the final state. */
+    /** Checks the account balances and stored rows in the final state. */
     void verify(final Rows state) {
         Accounts.verify(state);
         rows.verify(state);

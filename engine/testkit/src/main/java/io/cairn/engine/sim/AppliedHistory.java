@@ -8,8 +8,8 @@ import java.util.Collections;
 import java.util.TreeMap;
 
 /**
- * What the members' machines were given and what they answered, by index: the same everywhere and every time, or somebody depends on what is not in
- * the log. Owner: one thread.
+ * Records each log entry that the members' state machines apply, with its reply. Both must be identical on every member and in every replay;
+ * otherwise the machine is not deterministic. Single-threaded.
  */
 final class AppliedHistory {
     private final TreeMap<Long, Applied> entries = new TreeMap<>();
@@ -17,13 +17,9 @@ final class AppliedHistory {
     private long commandCount;
 
     /**
-     * An entry, as the first machine saw it.
+     * A log entry and its reply, as recorded by the first state machine that applied it.
      *
-     * @param term        of the entry.
-     * @param timestampMs its log time.
-     * @param command     null where the entry had none, and time passed only.
-     * @param status      of the answer.
-     * @param answer      its bytes.
+     * @param command the command's bytes; null for a tick, which only advances log time.
      */
     record Applied(long term, long timestampMs, byte[] command, int status, byte[] answer) {
         private boolean isSameEntry(final Applied other) {
@@ -60,7 +56,7 @@ final class AppliedHistory {
         }
     }
 
-    /** @return the machine's versions, by the index of the entry that switched to them. */
+    /** Returns the state machine's versions, keyed by the index of the entry that switched to each. */
     TreeMap<Long, Integer> upgrades() {
         return upgrades;
     }
@@ -86,7 +82,7 @@ final class AppliedHistory {
         return entries;
     }
 
-    /** @return entries that changed a machine's state, retries not counted. */
+    /** Returns the number of distinct commands applied, not counting retries. */
     long commandCount() {
         return commandCount;
     }

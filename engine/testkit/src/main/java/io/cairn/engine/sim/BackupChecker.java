@@ -20,14 +20,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Backs up any member into one directory while faults go on, and restores every backup that reports success: it must include everything that was
- * acknowledged before it began. One for each history. Owner: one thread.
+ * Backs up random members into one directory while faults are injected, and restores every backup that reports success. The restored state must
+ * contain every write that was acknowledged before the backup began. A restored cluster gets a new checker. Single-threaded.
  */
 final class BackupChecker {
     private static final long CHECKPOINT_MAX_NS = 600_000_000L;
     private static final long ATTEMPT_MAX_NS = 2_000_000_000L;
     private static final long HEALED_MAX_NS = 30_000_000_000L;
-    /** Of a backup when it is restored for verification. */
+    /** How old a backup is, in simulated time, when it is restored for verification. */
     private static final long AGE_NS = 3_600_000_000_000L;
     private static final int POWER_LOSS_OPERATIONS_MAX = 40;
 
@@ -39,7 +39,7 @@ final class BackupChecker {
     private final FeatureScenario.Host host;
     private final boolean includesLog;
     private final int retain;
-    /** States without their expiring keys, by index: the targets of point-in-time restores. */
+    /** The expected results of point-in-time restores: copies of the state by log index, without keys that expire. */
     private final TreeMap<Long, Rows> checkpoints = new TreeMap<>();
     private final List<BackupImage> images = new ArrayList<>();
     private SimulatedStorageIo disk;
@@ -49,7 +49,7 @@ final class BackupChecker {
     private long checkpointAtNs;
     private Throwable lastFailure;
 
-    /** Ends a backup from outside: its member is gone, or the operator gives up. */
+    /** Thrown to abort a backup when its source member has stopped or its deadline has passed. */
     private static final class Aborted extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
@@ -77,7 +77,7 @@ final class BackupChecker {
         backupAtNs = host.simulatedNs() + random.nextLong(2 * mix.features().backupMeanNs());
     }
 
-    /** Runs a backup if one is due. The simulation advances meanwhile, at most until {@code untilNs}. */
+    /** Runs a backup if one is due. The simulation advances during the backup, at most until {@code untilNs}. */
     void step(final long untilNs) {
         final long nowNs = host.simulatedNs();
         final SimulatedMember member = members.get(random.nextInt(members.size()));
@@ -112,10 +112,10 @@ final class BackupChecker {
     }
 
     /**
-     * After healing, a backup must succeed, whatever earlier ones left in the directory.
+     * Checks that a backup succeeds once all faults are healed, whatever earlier attempts left in the directory.
      *
-     * @param current the cluster's members, which a pending membership change may still replace; empty while nobody leads.
-     * @return the member that gave it.
+     * @param current supplies the cluster's members, which a pending membership change may still replace; empty while there is no leader.
+     * @return the member that was backed up.
      */
     SimulatedMember takeAfterHealing(final Supplier<List<SimulatedMember>> current) {
         final long deadlineNs = host.simulatedNs() + HEALED_MAX_NS;
@@ -137,12 +137,18 @@ final class BackupChecker {
         throw new AssertionError("no backup succeeds after healing: " + lastFailure + "; " + SimulatedMember.describe(members), lastFailure);
     }
 
-    /** Damage took {@code backup.info} and every manifest, so a backup must refuse the directory: it could be the only copy of another cluster. */
+    /**
+     * Returns true if damage destroyed {@code backup.info} and every manifest. A backup must then refuse the directory, which could hold another
+     * cluster's only copy.
+     */
     private boolean hasLostItsIdentity() {
         return !new BackupCatalog(disk, BackupImage.DIRECTORY, ReadPace.NONE).hasHistory();
     }
 
-    /** A restored cluster may go on in this directory only if it continues the newest backup there. */
+    /**
+     * Backs up a restored cluster into the lost cluster's directory. This must be refused unless the cluster was restored from the newest backup
+     * there.
+     */
     void takeOfRestored(final SimulatedMember member, final long restoredIndex) {
         if (restoredIndex == newestIndex) {
             checkpoints.tailMap(restoredIndex, false).clear();
@@ -157,7 +163,7 @@ final class BackupChecker {
         }
     }
 
-    /** @return one of the verified backups, or null. */
+    /** Returns a random verified backup, or null if there is none. */
     BackupImage anyImage() {
         return images.isEmpty() ? null : images.get(random.nextInt(images.size()));
     }
@@ -170,7 +176,7 @@ final class BackupChecker {
         if (backup == null) {
             return false;
         }
-        // A drifting clock may have run up to three times as fast since the backup asked for the time.
+        // Allow for clock drift: the member's clock may have run up to three times as fast since the backup read the time.
         final long offsetMs = backup.report().time().toEpochMilli() - epochMs() - (mix.isClockDrifting() ? 2 * (epochMs() - startMs) : 0);
         final BackupImage image = new BackupImage(disk.afterPowerLoss(random.nextLong()), BackupImage.NEWEST, offsetMs);
         final long index = open(image).index();
@@ -186,7 +192,7 @@ final class BackupChecker {
         return true;
     }
 
-    /** @return null if the backup failed. */
+    /** Takes a backup of the member. Returns null if it failed. */
     private Backup take(final SimulatedMember member, final long deadlineNs) {
         final StorageEngine engine = member.engine();
         final Runnable pause = () -> pause(member, engine, deadlineNs);
@@ -224,7 +230,7 @@ final class BackupChecker {
             try {
                 host.advance();
             } catch (final RuntimeException ex) {
-                // A failure of the cluster must not pass for a failure of the backup.
+                // Rethrow as an AssertionError, so that a cluster failure is not mistaken for an expected backup failure.
                 throw new AssertionError(ex.getMessage(), ex);
             }
             if (member.engine() != engine || host.simulatedNs() >= deadlineNs) {
@@ -244,7 +250,7 @@ final class BackupChecker {
     private void verifyPointInTime(final Backup backup, final BackupImage newest) {
         final List<Long> targets = new ArrayList<>();
         backup.ranges().forEach(range -> targets.addAll(checkpoints.subMap(range.firstIndex(), false, range.lastIndex(), true).keySet()));
-        // A backup repairs what its newest copy needs. Damage may have cost older points.
+        // After damage, older restore points may be lost, because a backup repairs only the files that its newest copy needs.
         if (targets.isEmpty() || isDamaged) {
             return;
         }

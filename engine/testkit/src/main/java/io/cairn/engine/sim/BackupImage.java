@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A backup directory as a power loss leaves it right after a backup reported success, and a point to which it can be restored.
+ * A restorable backup: the backup directory after a power loss that directly followed a successful backup, and the point to restore.
  *
- * @param disk       holds the directory.
- * @param untilIndex last entry to restore, or {@link #NEWEST}.
- * @param offsetMs   lower bound of log time minus real time at the backup.
+ * @param disk the simulated disk that holds the backup directory.
+ * @param untilIndex the last log entry to restore, or {@link #NEWEST}.
+ * @param offsetMs a lower bound on log time minus real time when the backup was taken.
  */
 record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
     static final Path DIRECTORY = Path.of("/backup");
@@ -25,16 +25,18 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
 
     private static final long STEP_NS = 100_000;
     private static final long START_MAX_NS = 30_000_000_000L;
-    /** A backup ignores a clock offset of up to a second, and a follower hears the time late. */
+    /**
+     * How far log time may lag after a restore. A backup ignores a clock offset of up to one second, and a follower learns the log time with a delay.
+     */
     private static final long LATE_MAX_MS = 1_300;
-    /** More than a run lasts, and far less than the days by which wall clocks are wrong. */
+    /** How far log time may be ahead after a restore. This is longer than a run, but far less than the injected wall-clock errors of several days. */
     private static final long EARLY_MAX_MS = 300_000;
 
-    /** What a restored member serves: the last entry of the old history, and the state once it leads. */
+    /** The result of a restore: the index of the last restored entry, and the member's state once it is leader. */
     record Restored(long index, Rows rows) {
     }
 
-    /** Restores onto the empty disk of a member, and makes that the only member of a new cluster. */
+    /** Restores this backup onto a member's empty disk and makes that member the only one in a new cluster. */
     void restoreTo(final SimulatedMember member, final SplittableRandom random) {
         final Backup backup = EngineAccess.backup(disk, DIRECTORY, member.clocks()::epochMs, () -> random.nextLong(1, Long.MAX_VALUE));
         try {
@@ -49,7 +51,10 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
         }
     }
 
-    /** Restores and starts a member that has a network and a clock of its own, while the simulated cluster stands still. */
+    /**
+     * Restores this backup into a temporary member with its own network and clock, and returns its state. The simulated cluster does not advance
+     * meanwhile.
+     */
     Restored open(final FaultMix mix, final SplittableRandom random, final long startNs) {
         final MutableLong nowNs = new MutableLong(startNs);
         final Coverage uncounted = new Coverage();
@@ -69,11 +74,11 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
         if (dependsOnTime) {
             checkLogTime(member);
         }
-        // Recovery as a cluster has appended a configuration.
+        // In a cluster, recovery appended a configuration entry, which is not part of the restored history.
         return new Restored(mix.variant().isSingleNode() ? recoveryIndex : recoveryIndex - 1, Rows.of(engine));
     }
 
-    /** Log time has moved on by the age of the backup, so keys that expired meanwhile stay expired. */
+    /** Checks that log time has advanced by the age of the backup, so that keys that expired in the meantime are not revived. */
     private void checkLogTime(final SimulatedMember member) {
         final WriteAheadLog log = EngineAccess.log(member.engine());
         try (LogCursor last = log.newCursor()) {

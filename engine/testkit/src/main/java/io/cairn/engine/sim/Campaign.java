@@ -6,12 +6,12 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Many seeds, on several threads: each runs one simulation after the other, which shares nothing with those of other threads.
+ * Runs a range of seeds on several worker threads. Each worker runs one simulation at a time, and simulations share no state.
  *
- * <p>Threads: {@link #run} by one; what it counts is guarded by this object.
+ * <p>One thread calls {@link #run}. The results are guarded by this object's monitor.
  */
 final class Campaign {
-    /** So many runs must meet every kind of fault and reach every path. */
+    /** A campaign with at least this many runs must reach every kind of fault and every required code path. */
     private static final int COMPLETE_RUNS = 1_000;
 
     private final long last;
@@ -34,11 +34,10 @@ final class Campaign {
     private long endNs;
 
     /**
-     * @param first       seed.
-     * @param last        seed.
-     * @param workers     threads.
-     * @param minutes     no seed is begun after, 0 for as long as it takes.
-     * @param failuresMax no seed is begun when so many have failed.
+     * Creates a campaign for the seeds from {@code first} to {@code last}, inclusive.
+     *
+     * @param minutes the time after which no new seed starts; 0 for no limit.
+     * @param failuresMax the number of failed seeds after which no new seed starts.
      */
     Campaign(final long first, final long last, final int workers, final double minutes, final int failuresMax) {
         this.next = new AtomicLong(first);
@@ -53,24 +52,19 @@ final class Campaign {
         return this;
     }
 
-    /** Keep the trace of each run. */
+    /** Makes the campaign record the trace hash of each successful run. */
     Campaign tracing() {
         isTracing = true;
         return this;
     }
 
-    /** Go on after the last seed while something has not been reached, until that is a failure. */
+    /** Makes the campaign continue past the last seed until coverage is complete, up to {@link #COMPLETE_RUNS} runs. */
     Campaign untilCovered() {
         isUntilCovered = true;
         return this;
     }
 
-    /**
-     * Run them all.
-     *
-     * @param progress is told every now and then.
-     * @return this.
-     */
+    /** Runs all seeds and waits for the workers, calling {@code progress} about twice a second. */
     Campaign run(final Runnable progress) throws InterruptedException {
         final List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < workers; i++) {
@@ -136,7 +130,7 @@ final class Campaign {
         }
     }
 
-    /** @return the faults and paths that were never reached; none if there were too few runs to expect all. */
+    /** Returns the faults and code paths that no run reached. The list is empty if there were too few runs to expect full coverage. */
     synchronized List<Coverage.Event> unreached() {
         return runs < COMPLETE_RUNS ? List.of() : coverage.missing();
     }

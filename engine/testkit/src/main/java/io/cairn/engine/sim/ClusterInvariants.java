@@ -16,9 +16,15 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * What must hold at every step, seen from outside of all members at once (dissertation, figure 3.2, and what Cairn adds to it): whoever acknowledges
- * an entry holds it durably, and the same one as the leader; what is committed is durable on a quorum and in the log of every later leader; what was
- * acknowledged is there after a restart; states are equal where they are of the same index. Owner: one thread.
+ * Checks Raft's safety properties across all members at every step (Ongaro's dissertation, figure 3.2, plus Cairn's own invariants).
+ * <ul>
+ * <li>A member that acknowledges an entry holds it durably, and it matches the leader's entry.
+ * <li>A committed entry is durable on a quorum and is in the log of every later leader.
+ * <li>Acknowledged entries survive a restart.
+ * <li>Members with the same applied index have equal states.
+ * </ul>
+ *
+ * <p>Single-threaded.
  */
 final class ClusterInvariants {
     private static final long NONE = -1;
@@ -38,11 +44,7 @@ final class ClusterInvariants {
     private long committedTerm;
     private long commits;
 
-    /**
-     * @param members  of the simulation, by their ids; filled in later.
-     * @param mix      of the run.
-     * @param coverage counts.
-     */
+    /** @param members the simulation's members, indexed by id. The caller fills the list later. */
     ClusterInvariants(final List<SimulatedMember> members, final FaultMix mix, final Coverage coverage) {
         this.members = members;
         this.coverage = coverage;
@@ -55,7 +57,7 @@ final class ClusterInvariants {
         disks = new int[all];
     }
 
-    /** @return whether anything was ever committed. */
+    /** Returns true once any member has committed an entry. */
     boolean isCommitted() {
         return committedIndex > 0;
     }
@@ -76,7 +78,7 @@ final class ClusterInvariants {
         return isForced ? WriteAheadLog.index(log.durablePosition()) : log.lastIndex();
     }
 
-    /** A member is about to say something. */
+    /** Checks a message that a member is about to send. */
     void onSent(final Message message) {
         final boolean isNewLeader = message.type == Message.APPEND && !message.isRepairingLeader && promises.leader(message.term) < 0;
         promises.onSent(message);
@@ -87,7 +89,7 @@ final class ClusterInvariants {
         }
     }
 
-    /** Leader completeness: what was committed in earlier terms is in its log. */
+    /** Checks leader completeness: a new leader's log must contain all entries committed in earlier terms. */
     private void onElected(final Message message) {
         final StorageEngine engine = engine(message.from);
         if (engine == null || committedTerm >= message.term) {
@@ -118,7 +120,7 @@ final class ClusterInvariants {
         return found >= 0 && expected >= 0 && found != expected;
     }
 
-    /** It holds it durably, and it is the leader's. */
+    /** Checks that a follower durably holds the entry it acknowledges, and that the entry matches the leader's. */
     private void onAcknowledged(final Message message) {
         final StorageEngine engine = engine(message.from);
         if (engine == null) {
@@ -148,7 +150,7 @@ final class ClusterInvariants {
         return status.role() == Role.LEADER && status.term() == term;
     }
 
-    /** A member did a step of work. */
+    /** Checks any newly committed entries after a member has done a step of work. */
     void onWork(final int id) {
         final StorageEngine engine = engine(id);
         final long index = engine == null ? committed[id] : engine.committedIndex();
@@ -188,7 +190,10 @@ final class ClusterInvariants {
         }
     }
 
-    /** Whoever is down may hold it, and so may one whose disk was damaged since. */
+    /**
+     * Checks that a leader commits only an entry of its own term that a quorum holds. Members that are down, or whose disks may have been damaged,
+     * are assumed to hold it.
+     */
     private void onCommittedByLeader(final int id, final long index, final long term) {
         final MemberStatus status = EngineAccess.control(engine(id)).status();
         if (status.role() != Role.LEADER) {
@@ -205,7 +210,7 @@ final class ClusterInvariants {
                 holding |= 1L << other;
             }
         }
-        // The change to a joint configuration may have been appended in the step in which this entry was committed by the one before.
+        // The old configuration may have committed this entry in the same step that appended the joint configuration. Then only the old voters count.
         final WriteAheadLog log = EngineAccess.log(engine(id));
         final boolean isYoung = membership.isJoint() && log.configurationAtOrBelow(log.lastIndex()) > index;
         if (!isYoung && isLess(holding, membership.voters()) || membership.isJoint() && isLess(holding, membership.outgoing())) {
@@ -222,7 +227,7 @@ final class ClusterInvariants {
         return log.firstIndex() > index || heldIndex(log) >= index && !isOther(termAt(log, index), term);
     }
 
-    /** Equal index, equal state. */
+    /** Checks that members with the same applied index have the same state digest. */
     private void compare() {
         for (int id = 0; id < members.size(); id++) {
             if (!hasState(id)) {
@@ -237,7 +242,7 @@ final class ClusterInvariants {
                         own = digest(id);
                         others = digest(other);
                     } catch (final SimulatedCrash powerLost) {
-                        // A page had to be read from a disk that is off. Its member dies at its next step.
+                        // Computing the digest read a page from a disk that has lost power. That member crashes at its next step.
                         break;
                     }
                     if (own != others && hasState(id) && hasState(other)) {
@@ -254,7 +259,7 @@ final class ClusterInvariants {
         return members.get(id).hasState();
     }
 
-    /** Of no meaning if it meets a damaged page: the member is rebuilding its state then. */
+    /** Returns the digest of a member's state. If a page is damaged, the member starts rebuilding its state and the result is meaningless. */
     private long digest(final int id) {
         try {
             return EngineAccess.digest(engine(id));
@@ -265,10 +270,11 @@ final class ClusterInvariants {
     }
 
     /**
-     * Whether only an operator can decide about a damaged entry that may have been acknowledged, and its holder reports that. Either the entry is
-     * undecided and another voter has lost its directory or does not come back, or the other voters' logs are unverified after unclean stops.
+     * Returns true if the cluster is blocked on a damaged entry that only an operator can resolve, and the member that holds it reports this. The
+     * entry may have been acknowledged. Either it is undecided while another voter has lost its data directory or is permanently down, or the other
+     * voters' logs are unverified after unclean stops.
      *
-     * @param isGone whether a member is down for good.
+     * @param isGone tests whether a member is permanently down.
      */
     boolean isLeftToAPerson(final IntPredicate isGone) {
         for (int id = 0; id < members.size(); id++) {
@@ -287,7 +293,7 @@ final class ClusterInvariants {
         return false;
     }
 
-    /** Whether unverified logs leave no majority that can deny having acknowledged the holder's damaged entry. */
+    /** Returns true if, because of unverified logs, no majority can confirm that it never acknowledged the holder's damaged entry. */
     private boolean isMajorityInDoubt(final long voters, final int holder) {
         long unverified = 0;
         for (int id = 0; id < members.size(); id++) {
@@ -309,21 +315,19 @@ final class ClusterInvariants {
     }
 
     /**
-     * A member is no more.
+     * Records that a member has stopped or crashed.
      *
-     * @param id        of the member.
-     * @param engine    that it was.
-     * @param mayForget its disk does not hold what it did.
+     * @param mayForget true if the member's disk may have lost entries that it acknowledged.
      */
     void onGone(final int id, final StorageEngine engine, final boolean mayForget) {
         committed[id] = 0;
-        // In a later term its tail may have been cut, and who knows how far.
+        // In a later term a new leader may have truncated the member's log, so its earlier acknowledgements no longer apply.
         if (mayForget || EngineAccess.control(engine).status().term() != acknowledgedTerm[id]) {
             acknowledged[id] = 0;
         }
     }
 
-    /** A member is there again: so is what it acknowledged. */
+    /** Checks that a restarted member still has the entries that it acknowledged. */
     void onStarted(final int id) {
         final SimulatedMember member = members.get(id);
         final WriteAheadLog log = EngineAccess.log(member.engine());
@@ -335,7 +339,7 @@ final class ClusterInvariants {
         if (isSingleNode) {
             acknowledged[id] = committedIndex;
         }
-        // One bit of the log leaves evidence enough: it ends where it did, with what is damaged held as such, or it knows that its end is lost.
+        // A single flipped bit must be detected: the log keeps its length and marks the damaged entries, or it reports that its tail is lost.
         if (member.isProvable() && log.lastIndex() < acknowledged[id] && !(member.isWeak() && log.repairs().isEndLost())) {
             throw new AssertionError("durability: member " + id + " acknowledged entry " + acknowledged[id] + " in term " + acknowledgedTerm[id] +
                 " and its log ends at " + log.lastIndex() + " after a restart");

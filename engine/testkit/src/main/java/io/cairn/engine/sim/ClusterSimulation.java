@@ -9,8 +9,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Puts a state machine of your own under every fault that the simulator knows: whole clusters of production engines with clients in one thread, on
- * virtual time, over simulated disks and a simulated network, every choice drawn from one seed (docs/proof.md, docs/testing.md).
+ * Tests your own state machine under every fault that the simulator supports. Clusters of production engines and their clients run in one thread, on
+ * virtual time, with simulated disks and a simulated network. One seed determines every random choice. See docs/proof.md and docs/testing.md.
  *
  * <pre>{@code
  * new ClusterSimulation<>("bank", Bank::new)
@@ -21,18 +21,23 @@ import java.util.function.Supplier;
  *     .run(1, 50);
  * }</pre>
  *
- * <p>Without being told it demands that each entry is answered alike by every member and every time, also by a machine that applies all of it without
- * a fault; that clients are told just that; that what is asked later takes effect later; that no command takes effect twice; that states are
- * equal in the end; and that a cluster whose faults are over goes on.
+ * <p>Besides the checks that you add, every run verifies these properties:
+ * <ul>
+ * <li>Each entry gets the same reply on every member, in every replay, and from a reference machine that runs without faults.
+ * <li>Clients receive exactly those replies.
+ * <li>An operation that starts after another has finished takes effect after it.
+ * <li>No command takes effect twice.
+ * <li>Once the faults end, the cluster makes progress and all members reach the same state.
+ * </ul>
  *
- * <p>Owner: one thread.
+ * <p>Not thread-safe.
  *
- * @param <M> the machine.
+ * @param <M> the type of the state machine under test.
  */
 public final class ClusterSimulation<M extends StateMachine> {
-    /** System property: the first seed, in place of that of {@link #run}. */
+    /** The system property that overrides the first seed passed to {@link #run}. */
     public static final String FIRST = "sim.first";
-    /** System property: how many seeds, in place of those of {@link #run}. */
+    /** The system property that overrides the number of seeds passed to {@link #run}. */
     public static final String RUNS = "sim.runs";
 
     private static final double QUERY_SHARE = 0.3;
@@ -45,10 +50,10 @@ public final class ClusterSimulation<M extends StateMachine> {
     private Consumer<M> invariant = machine -> { };
 
     /**
-     * Of a machine.
+     * Creates a simulation for a state machine.
      *
-     * @param name    of the machine, as {@code EngineContext.stateMachine} takes it.
-     * @param factory makes a new one each time: members start, are restarted, and take each other's snapshots.
+     * @param name the machine's name, as passed to {@code EngineContext.stateMachine}.
+     * @param factory returns a new machine on every call. It is called whenever a member starts, restarts or installs a snapshot.
      */
     public ClusterSimulation(final String name, final Supplier<M> factory) {
         this.name = Objects.requireNonNull(name, "name");
@@ -56,56 +61,40 @@ public final class ClusterSimulation<M extends StateMachine> {
     }
 
     /**
-     * What clients send.
+     * Sets the generator of the commands that clients send. This is required.
      *
-     * @param generator draws a command, of at most 2 KiB; by the chances that it is given and nothing else.
-     * @return this.
+     * @param generator returns a command of at most 2 KiB. It must use no source of randomness other than its argument.
      */
     public ClusterSimulation<M> commands(final Function<SplittableRandom, byte[]> generator) {
         commands = generator;
         return this;
     }
 
-    /**
-     * What clients ask besides: three of ten requests are queries.
-     *
-     * @param generator draws a query.
-     * @return this.
-     */
+    /** Sets a generator of read-only queries, which then make up 30% of all requests. */
     public ClusterSimulation<M> queries(final Function<SplittableRandom, byte[]> generator) {
         queries = generator;
         return this;
     }
 
-    /**
-     * What must hold of every answer.
-     *
-     * @param check throws an {@link AssertionError} where it does not.
-     * @return this.
-     */
+    /** Sets a check that runs on every reply that a client receives. It should throw an {@link AssertionError} on a violation. */
     public ClusterSimulation<M> answers(final Consumer<Exchange> check) {
         answers = check;
         return this;
     }
 
-    /**
-     * What must hold of the machine's state behind every entry.
-     *
-     * @param check throws an {@link AssertionError} where it does not.
-     * @return this.
-     */
+    /** Sets a check of the machine's state that runs after every entry. It should throw an {@link AssertionError} on a violation. */
     public ClusterSimulation<M> invariant(final Consumer<M> check) {
         invariant = check;
         return this;
     }
 
     /**
-     * What came of it.
+     * Statistics of a successful {@link ClusterSimulation#run}.
      *
-     * @param seeds            that were run.
-     * @param operations       that clients asked.
-     * @param simulatedSeconds of all runs together.
-     * @param faults           what happened how often.
+     * @param seeds the number of seeds that were run.
+     * @param operations the number of operations that clients issued.
+     * @param simulatedSeconds the total simulated time of all runs.
+     * @param faults a summary of how often each kind of fault and event occurred.
      */
     public record Report(int seeds, long operations, double simulatedSeconds, String faults) {
         @Override
@@ -115,12 +104,10 @@ public final class ClusterSimulation<M extends StateMachine> {
     }
 
     /**
-     * Runs seeds, one after the other, until one fails.
+     * Runs consecutive seeds, starting at {@code firstSeed}, and stops at the first failure.
      *
-     * @param firstSeed the first.
-     * @param seeds     how many.
-     * @return what came of it.
-     * @throws AssertionError with the seed, what does not hold, the last events, and how to have that run again.
+     * @param seeds the number of seeds to run.
+     * @throws AssertionError if a check fails. Its message has the seed, the violated invariant, the last events, and how to repeat the run.
      */
     public Report run(final long firstSeed, final int seeds) {
         if (commands == null) {
@@ -153,7 +140,7 @@ public final class ClusterSimulation<M extends StateMachine> {
         return commands.apply(random);
     }
 
-    /** @return null where a command is to be sent. */
+    /** Returns a random query, or null if the next request should be a command. */
     byte[] drawQuery(final SplittableRandom random) {
         return queries != null && random.nextDouble() < QUERY_SHARE ? queries.apply(random) : null;
     }

@@ -5,8 +5,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.collections.Long2LongHashMap;
 
 /**
- * The one history that all members commit: each command that any member has ever committed, by index. A member that commits another one in its place
- * has broken state machine safety (dissertation, figure 3.2). Owner: one thread.
+ * Records a hash of every command that any member has committed, by log index. Committing a different command at the same index violates state
+ * machine safety (Ongaro's dissertation, figure 3.2). Single-threaded.
  */
 final class CommittedHistory implements ChangeStream.Handler {
     private static final long MISSING = Long.MIN_VALUE;
@@ -15,7 +15,10 @@ final class CommittedHistory implements ChangeStream.Handler {
     private int member;
     private long commandCount;
 
-    /** Take what a member has committed since the last call. @return false when the stream has to begin anew behind what was released. */
+    /**
+     * Checks the commands that a member has committed since the last call. Returns false if the log was compacted past the stream's position, so the
+     * caller must subscribe again.
+     */
     boolean follow(final int id, final ChangeStream stream) {
         member = id;
         int count = stream.poll(this, 1_000);
@@ -46,7 +49,7 @@ final class CommittedHistory implements ChangeStream.Handler {
         }
     }
 
-    /** Commands committed at different indexes. */
+    /** Returns the number of distinct log indexes at which a command was committed. */
     long commandCount() {
         return commandCount;
     }

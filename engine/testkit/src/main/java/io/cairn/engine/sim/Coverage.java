@@ -7,11 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * What kinds of fault and event happened, and how often: a suite in which one never happened has not tested it. Owner: one thread.
- */
+/** Counts how often each kind of fault and event occurred, to reveal those that a test run never exercised. Single-threaded. */
 final class Coverage {
-    /** Everything that a run may meet. */
+    /** The injected faults and notable code paths that the simulator counts. */
     enum Event {
         MESSAGE_LOST,
         MESSAGE_DUPLICATED,
@@ -165,7 +163,7 @@ final class Coverage {
         HEALED
     }
 
-    /** Not done to anybody, but what may come of it: counted, and not expected. */
+    /** Possible consequences of faults. They are counted, but a campaign is not required to reach them. */
     private static final Set<Event> CONSEQUENCES = EnumSet.of(
         Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT,
         Event.RESTART_NEEDED_AFTER_ERRORS, Event.VOLUME_ENLARGED);
@@ -185,12 +183,12 @@ final class Coverage {
         counts[event.ordinal()] += count;
     }
 
-    /** @return kinds that never happened. */
+    /** Returns the required events that never occurred. */
     List<Event> missing() {
         return Arrays.stream(Event.values()).filter(event -> count(event) == 0 && !CONSEQUENCES.contains(event)).toList();
     }
 
-    /** @param other of one run. */
+    /** Adds the counts of a single run to these totals. */
     void addAll(final Coverage other) {
         for (final Event event : Event.values()) {
             add(event, other.count(event));
@@ -198,7 +196,7 @@ final class Coverage {
         }
     }
 
-    /** @return how often each kind happened and, where runs were added, in how many of them. */
+    /** Lists each event's count and, if runs were merged with {@link #addAll}, the number of runs in which it occurred. */
     @Override
     public String toString() {
         final StringBuilder text = new StringBuilder();

@@ -32,22 +32,20 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * The tests' own test: compiles the one source of the product that a {@link Defect} touches, in memory, loads everything of the product anew with
- * that in front, and simulates until the defect is caught. Nothing of the product knows about it: no switch, no hook.
+ * Mutation testing for the simulator. It compiles the source file that a {@link Defect} modifies in memory, loads the product with the mutated
+ * classes in a new class loader, and runs seeds until one catches the defect. Production code needs no switches or hooks for this.
  */
 final class Defects {
     private static final int THREADS = 2;
 
     private final Path root;
 
-    /**
-     * @param root of the repository, where the sources are.
-     */
+    /** @param root the repository's root directory, from which the sources are read. */
     Defects(final Path root) {
         this.root = root;
     }
 
-    /** What the compiler gives, kept in memory. */
+    /** A file manager that keeps the compiler's class files in memory. */
     private static final class Output extends ForwardingJavaFileManager<JavaFileManager> {
         private final Map<String, ByteArrayOutputStream> classes = new HashMap<>();
 
@@ -69,7 +67,7 @@ final class Defects {
         }
     }
 
-    /** The product's classes are those with the defect where there are any, and are loaded again for each defect in any case. */
+    /** Loads a fresh copy of all Cairn classes for one defect, using the mutated version of a class if there is one. */
     private static final class MutantLoader extends URLClassLoader {
         private final Map<String, ByteArrayOutputStream> mutants;
 
@@ -100,13 +98,11 @@ final class Defects {
     }
 
     /**
-     * What came of a hunt.
+     * The result of running seeds against one defect.
      *
-     * @param defect  that was hunted.
-     * @param seed    that caught it, the first one of all; 0 when none did.
-     * @param tried   seeds that were run.
-     * @param failure first line of what it said.
-     * @param seconds that it took.
+     * @param seed the first seed that caught the defect; 0 if none did.
+     * @param tried the number of seeds that were run.
+     * @param failure the first line of the failure message.
      */
     record Caught(Defect defect, int seed, int tried, String failure, double seconds) {
         private static final int SHOWN_MAX = 110;
@@ -122,7 +118,7 @@ final class Defects {
         }
     }
 
-    /** The repository that the working directory is in. */
+    /** Returns the root of the repository that contains the working directory. */
     static Path findRoot() {
         Path path = Path.of("").toAbsolutePath();
         while (path != null && !Files.isDirectory(path.resolve("engine/core/src/main/java"))) {
@@ -139,7 +135,7 @@ final class Defects {
         return root.resolve(parts[0]).resolve("src/main/java").resolve(parts[1]);
     }
 
-    /** @return the source with the defect in it. */
+    /** Returns the text of the defect's source file with the mutation applied. */
     String mutated(final Defect defect) throws IOException {
         final String text = Files.readString(file(defect));
         final int at = text.indexOf(defect.from());
@@ -150,11 +146,10 @@ final class Defects {
     }
 
     /**
-     * Hunt several, two at a time.
+     * Runs seeds against several defects, two at a time.
      *
-     * @param defects to be caught.
-     * @param said    takes what came of each, in any order.
-     * @return true when each was caught.
+     * @param said receives the result for each defect, in any order.
+     * @return true if every defect was caught.
      */
     boolean hunt(final List<Defect> defects, final Consumer<Caught> said) {
         final ExecutorService hunters = Executors.newFixedThreadPool(THREADS);
@@ -182,12 +177,7 @@ final class Defects {
         }
     }
 
-    /**
-     * Simulate with a defect.
-     *
-     * @param defect to be caught, by seeds from its first one on.
-     * @return what came of it.
-     */
+    /** Runs seeds against one defect, starting at its first seed, until one fails or the defect's seed limit is reached. */
     Caught hunt(final Defect defect) throws IOException, ReflectiveOperationException {
         final long startNs = System.nanoTime();
         try (URLClassLoader loader = load(defect)) {
@@ -208,7 +198,7 @@ final class Defects {
         return new Caught(defect, 0, defect.seedsMax(), "", (System.nanoTime() - startNs) / 1e9);
     }
 
-    /** @return a loader of the product with the defect in it. */
+    /** Returns a class loader for a copy of the product that contains the defect. */
     URLClassLoader load(final Defect defect) throws IOException {
         return new MutantLoader(compile(defect), urls(), Defects.class.getClassLoader());
     }

@@ -14,7 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What may befall the disk of a member that is down: rot, and files that are gone, short, zero or in each other's place. Owner: one thread.
+ * Injects damage into a simulated disk: bit flips, lost and misdirected writes, and files that are deleted, truncated, zeroed or swapped.
+ * Single-threaded.
  */
 final class DiskDamage {
     private static final int KINDS = 8;
@@ -22,7 +23,7 @@ final class DiskDamage {
     private static final int FLIPS_MAX = 4;
     private static final int DRAWS_MAX = 20;
     private static final int SECTOR = 512;
-    /** Some records. */
+    /** The number of bytes at the end of a log segment that bit flips often target; enough for a few records. */
     private static final int TAIL = 300;
     private static final Pattern PENDING_RENAME = Pattern.compile("(.+)~(.*)\\.cairn-rename");
 
@@ -61,13 +62,13 @@ final class DiskDamage {
                 coverage.add(Coverage.Event.FILES_SWAPPED);
             }
             case 4 -> {
-                // A sector that was written to another place than it was meant for.
+                // Misdirected write: a sector was written to the wrong place.
                 final Path other = files.get(random.nextInt(files.size()));
                 copySector(disk, other, sector(disk, other, random), path, sector(disk, path, random));
                 coverage.add(Coverage.Event.MISDIRECTED_WRITE);
             }
             case 5 -> {
-                // A sector that was never written: what had been there, mostly nothing, is there still.
+                // Lost write: the sector keeps its previous contents, modelled as zeros.
                 final int from = sector(disk, path, random);
                 for (int at = from; at < Math.min(size, from + SECTOR); at++) {
                     disk.damage(path, at, (byte)0);
@@ -82,8 +83,8 @@ final class DiskDamage {
     }
 
     /**
-     * One bit flips in a segment of the log that is in use, mostly where something was written. In an intact log it is often in the header of the
-     * last record, where only the marks tell damage from a torn write.
+     * Flips one bit in a live log segment, usually in written data. If the log is intact, the flip often hits the last record's header, where only
+     * the log's durability marks distinguish corruption from a torn write.
      */
     static void flipOneOfTheLog(final SimulatedStorageIo disk, final boolean isIntact, final SplittableRandom random, final Coverage coverage) {
         final List<Path> files = segments(disk);
@@ -103,7 +104,10 @@ final class DiskDamage {
         }
     }
 
-    /** @return the files of the named segments, in the order of the log. Under the rules of Windows a marker may hold a file's name. */
+    /**
+     * Returns the live segment files in log order. Under Windows file rules, a marker file may record a pending rename, which gives a segment its
+     * name.
+     */
     private static List<Path> segments(final SimulatedStorageIo disk) {
         final Map<Path, String> names = new HashMap<>();
         disk.files().stream().filter(path -> disk.sizeOf(path) > 0).forEach(path -> names.put(path, path.getFileName().toString()));
@@ -118,7 +122,7 @@ final class DiskDamage {
             .toList();
     }
 
-    /** @return its offset, or 0 in an empty segment. */
+    /** Returns the offset of the segment's last record, or 0 if the segment is empty. */
     private static int lastRecord(final SimulatedStorageIo disk, final Path path) {
         final int[] offset = new int[1];
         new WalInspector(disk, path.getParent()).forEachRecord(path, record -> {
@@ -128,7 +132,7 @@ final class DiskDamage {
         return offset[0];
     }
 
-    /** Behind the last byte that was written: what was acknowledged last is easily taken for torn. */
+    /** Returns the offset after the segment's last non-zero byte. Damage near it is easily mistaken for a torn write. */
     private static int end(final SimulatedStorageIo disk, final Path path) {
         int end = (int)disk.sizeOf(path);
         while (end > 1 && disk.byteAt(path, end - 1) == 0) {
@@ -137,7 +141,7 @@ final class DiskDamage {
         return end;
     }
 
-    /** Bits flip somewhere. */
+    /** Flips a few bits in a random file. */
     static void flip(final SimulatedStorageIo disk, final SplittableRandom random) {
         final List<Path> files = disk.files().stream().filter(path -> disk.sizeOf(path) > 0).toList();
         if (!files.isEmpty()) {
@@ -153,7 +157,7 @@ final class DiskDamage {
         }
     }
 
-    /** Most of a segment is room that was never used: what hurts is drawn more often. */
+    /** Returns an upper bound for a random offset. It favours the start of the file, because most of a segment is unused space. */
     private static int bound(final SimulatedStorageIo disk, final Path path, final SplittableRandom random) {
         final int size = (int)disk.sizeOf(path);
         return random.nextInt(4) == 0 ? size : Math.min(size, random.nextBoolean() ? 8 * 1024 : 20 * 1024);

@@ -7,10 +7,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * The settings of one run that are drawn from its seed, as in Pebble's metamorphic tests: no invariant may depend on them.
+ * Engine settings that are randomized from the seed, as in Pebble's metamorphic tests. Every invariant must hold for any of them.
  *
- * @param thresholdDivisor by which the size thresholds of snapshots and cleaning shrink, so that a state of kilobytes reaches them.
- * @param values           by key; they override the fixed settings.
+ * @param thresholdDivisor divides the size thresholds of snapshots and cleaning, so that a state of a few kilobytes reaches them.
+ * @param values the randomized settings by key, which override the simulator's fixed settings.
  */
 record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
     static DrawnSettings of(final FaultMix mix) {
@@ -21,7 +21,7 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
         final SplittableRandom random = new SplittableRandom(mix.variant().settings());
         final boolean isLarge = mix.variant().isLargeState() || mix.variant().hasVolume();
         if (random.nextInt(3) > 0) {
-            // The first value of each is the default.
+            // The first choice for each setting is its production default.
             values.put("snapshot.trigger.entries", "50000000");
             values.put("snapshot.trigger.bytes", any(random, "256m", "256m", "0"));
             values.put("snapshot.trigger.ratio", any(random, "4", "4", "0.5", "0"));
@@ -54,7 +54,8 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             values.put("state.memory.max", "32m");
         }
         if (mix.variant().hasVolume()) {
-            // Segments and the headers of files do not shrink, so the planner's margin must stay larger than they are, as on any real volume.
+            // Segments and file headers are not scaled down. Use a small divisor so that the snapshot planner's space margin still exceeds them, as
+            // on a real volume.
             values.put("snapshot.chain.max", any(random, "8", "4"));
             values.put("state.memory.max", "16m");
             return new DrawnSettings(random.nextBoolean() ? 32 : 64, values);
@@ -66,12 +67,16 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
         return choices[random.nextInt(choices.length)];
     }
 
-    /** @param hasRoom whether the volume was never short of space; if it was, only an explicit setting keeps the fallback. */
+    /**
+     * Returns true if the node is expected to keep a fallback snapshot.
+     *
+     * @param hasRoom true if the volume never ran short of space. Otherwise only an explicit {@code snapshot.fallback=true} keeps the fallback.
+     */
     boolean keepsFallback(final boolean hasRoom) {
         return Boolean.parseBoolean(values.getOrDefault("snapshot.fallback", Boolean.toString(hasRoom)));
     }
 
-    /** Sets the fixed settings of a member, and then the drawn ones. */
+    /** Applies the simulator's fixed settings to a member's context, and then the randomized ones. */
     EngineContext configure(final EngineContext context, final FaultMix mix, final int id) {
         context
             .profile("small")
@@ -99,7 +104,7 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             .set("log.trailing.entries", Integer.toString(mix.trailingEntries()));
         values.forEach(context::set);
         if (thresholdDivisor > 1 && mix.isWeak(id) && mix.cachePagesOf(id) == 0) {
-            // The checkers rely on such a member not reading pages from its damaged disk while it runs.
+            // Preload the state, because the checkers assume that this member reads no pages from its damaged disk while it runs.
             context.set("state.preload", "true");
         }
         return context;

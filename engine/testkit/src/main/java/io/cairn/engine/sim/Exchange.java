@@ -1,19 +1,19 @@
 package io.cairn.engine.sim;
 
 /**
- * What a client asked and was told.
+ * One request of a simulated client, with the reply that it received.
  *
- * @param client  number of the client.
- * @param isQuery whether it changed nothing.
- * @param request its bytes.
- * @param startNs when the client asked first, in the time of the simulation.
- * @param endNs   when it had the answer.
- * @param index   entry that the answer is of: the command's own, or the last one applied when the query was answered; negative where it was refused.
- * @param status  of the answer, as the machine set it.
- * @param answer  its bytes.
+ * @param client the client's number.
+ * @param isQuery true for a read-only query, false for a command.
+ * @param request the bytes of the command or query.
+ * @param startNs the simulated time at which the client first issued the request.
+ * @param endNs the simulated time at which the client received the reply.
+ * @param index the log index of the command or, for a query, of the last applied entry; negative if the request was rejected.
+ * @param status the reply's status, as set by the state machine.
+ * @param answer the bytes of the reply.
  */
 public record Exchange(int client, boolean isQuery, byte[] request, long startNs, long endNs, long index, int status, byte[] answer) {
-    /** @return false where the command, or the query, was refused before it came to the machine. */
+    /** Returns false if the command or query was rejected before it reached the state machine. */
     public boolean isApplied() {
         return index >= 0;
     }

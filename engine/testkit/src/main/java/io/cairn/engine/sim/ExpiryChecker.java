@@ -11,16 +11,16 @@ import io.cairn.fsm.Limits;
 import java.time.Duration;
 
 /**
- * Checks on a healed cluster that expiry keeps up: the backlog stays bounded while batches add more keys per entry than one entry expires, and an
- * idle leader removes a burst without waiting for its periodic ticks. Owner: one thread.
+ * Checks that key expiry keeps up on a healed cluster. The backlog of expired keys must stay bounded even if each batch adds more keys than one entry
+ * can expire. An idle leader must remove a burst of expired keys without waiting for its periodic ticks. Single-threaded.
  */
 final class ExpiryChecker {
     private static final long MS = 1_000_000L;
     private static final int BATCH_KEYS = 2 * Limits.EXPIRIES_PER_ENTRY_MAX;
     private static final int BATCHES = 16;
-    /** Half of what accumulates if only the batches' own entries expire keys. */
+    /** The largest allowed backlog: half of what would accumulate if only the batches' own log entries removed expired keys. */
     private static final int BACKLOG_MAX = BATCHES * BATCH_KEYS / 4;
-    /** Periodic ticks alone, at least 50 ms apart, take longer for the burst. */
+    /** The deadline for removing a burst of expired keys. Periodic ticks alone, which are at least 50 ms apart, would miss it. */
     private static final long DRAIN_MAX_NS = BATCHES * 100 * MS;
     private static final long ANSWER_MAX_NS = 5_000 * MS;
 
@@ -37,7 +37,7 @@ final class ExpiryChecker {
         term = EngineAccess.log(engine).lastTerm();
     }
 
-    /** @return a batch with more keys than one entry expires. */
+    /** Returns a batch that writes more expiring keys than one log entry can remove. */
     static WriteBatch batch(final String prefix, final long ttlMs) {
         final WriteBatch batch = new WriteBatch();
         for (int i = 0; i < BATCH_KEYS; i++) {
@@ -46,7 +46,7 @@ final class ExpiryChecker {
         return batch;
     }
 
-    /** @return false if the leader changed, so that nothing can be concluded. */
+    /** Runs the check. Returns false if it was inconclusive, for example because the leader changed. */
     boolean check() {
         final long startNs = host.simulatedNs();
         try (AsyncKeyValue client = engine.newClient()) {

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * Faults that come at a chosen moment: members that die with their last words just spoken, leaders that die young, all members at once right after a
- * client was answered, floods of requests, bits that flip under a running member. Owner: one thread.
+ * Injects faults at critical moments: a crash right after a vote or acknowledgement, the loss of a newly elected leader, and a power loss of all
+ * members right after a client reply. It also injects request floods and bit flips on running members. Single-threaded.
  */
 final class FaultInjector {
     private static final long MS = 1_000_000L;
@@ -24,21 +24,21 @@ final class FaultInjector {
     private static final int FLOOD_VALUE_LENGTH = 600;
     private static final int NONE = -1;
 
-    /** The simulation, as far as it is told. */
+    /** The injector's callbacks into the simulation. */
     interface Host {
-        /** Something happened that is worth a line. */
+        /** Adds a line to the simulation's event log. */
         void event(String text);
 
-        /** A member is no more. */
+        /** Reports that a member has crashed. */
         void onGone(int id, StorageEngine engine, String how);
 
-        /** @return true when every member of the first list knows the cluster. */
+        /** Returns true once all initial members have finished bootstrap. */
         boolean isFounded();
 
-        /** Numbers the scheduled fault that is due; false if it is one of those that are left out. */
+        /** Starts the next scheduled fault and assigns it a number. Returns false if that fault is to be skipped. */
         boolean beginFault();
 
-        /** @return what the current scheduled fault draws from. */
+        /** Returns the random stream of the current scheduled fault. */
         SplittableRandom chances();
     }
 
@@ -100,12 +100,14 @@ final class FaultInjector {
         return !isOver && doomed == NONE && probability > 0 && clock.getAsLong() >= quietUntilNs && random.nextDouble() < probability;
     }
 
-    /** Nothing of it befalls anybody until then. */
+    /** Suppresses message-triggered faults until the given time. */
     void quietUntil(final long ns) {
         quietUntilNs = ns;
     }
 
-    /** A member is about to say something. @return false when it does not get that far. */
+    /**
+     * Inspects a message that a member is about to send, and may schedule the sender's crash. Returns false if the sender crashes before sending it.
+     */
     boolean onSent(final Message message) {
         if (doomed == message.from) {
             return false;
@@ -124,7 +126,7 @@ final class FaultInjector {
         return true;
     }
 
-    /** It has appended its first entry, and dies or is cut off before or after anybody else hears of it (the paper's figure 8). */
+    /** Crashes or isolates a new leader that has appended its first entry, just before or after it sends that entry (Raft paper, figure 8). */
     private boolean onYoungLeader(final Message message) {
         final boolean isHeard = random.nextBoolean();
         if (isHeard) {
@@ -150,7 +152,7 @@ final class FaultInjector {
         coverage.add(event);
     }
 
-    /** A member had its turn: whoever spoke last words in it is no more. */
+    /** Called after a member's step. Crashes the member if a message sent during that step triggered a crash. */
     void onWork() {
         if (doomed != NONE) {
             final int id = doomed;
@@ -167,7 +169,7 @@ final class FaultInjector {
         host.onGone(id, engine, how);
     }
 
-    /** A client was answered. */
+    /** Called after a client receives a reply. Cuts the power to all members if a blackout is pending. */
     void onAnswered() {
         if (isBlackoutDue && !isOver) {
             isBlackoutDue = false;
@@ -183,7 +185,7 @@ final class FaultInjector {
         }
     }
 
-    /** Whatever is due by now. */
+    /** Injects all timed faults that are due. */
     void fault() {
         final long nowNs = clock.getAsLong();
         if (nowNs >= blackoutAtNs) {
@@ -229,7 +231,7 @@ final class FaultInjector {
         }
     }
 
-    /** More requests than a member can take at once, of clients that do not wait for answers; what they put lives for a while. */
+    /** Overloads a member with puts from clients that do not wait for replies. The keys usually have a short time to live. */
     private void flood(final SimulatedMember member, final SplittableRandom chances) {
         if (!member.isAwake() || !member.engine().isServing()) {
             return;
@@ -252,7 +254,7 @@ final class FaultInjector {
         host.event("a flood of requests to member " + member.id());
     }
 
-    /** From now on nothing of that befalls anybody. */
+    /** Stops injecting message-triggered faults and blackouts. */
     void end() {
         isOver = true;
     }

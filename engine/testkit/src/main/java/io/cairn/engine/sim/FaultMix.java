@@ -3,48 +3,47 @@ package io.cairn.engine.sim;
 import java.util.SplittableRandom;
 
 /**
- * How likely each fault is in one run, drawn from its seed, none of them among the possibilities (swarm testing: a fault that is always there hides
- * what happens without it).
+ * The cluster shape and fault rates of one run, drawn from its seed. Any fault may be disabled entirely (swarm testing), because a fault that is
+ * always present hides bugs that appear only without it.
  *
- * @param members          size of the cluster, 1 to 7.
- * @param clients          clients at work.
- * @param durability       {@code group} or {@code os}.
- * @param loss             messages lost, of 1.
- * @param duplication      messages that arrive twice.
- * @param corruption       messages with a bit flipped.
- * @param delay            messages that are late by up to {@code delayMaxNs}.
- * @param delayMaxNs       bound of it.
- * @param latencyNs        of every message.
- * @param refusal          sends that the network does not take.
- * @param partitionMeanNs  time between partitions, 0 for none.
- * @param crashMeanNs      time between deaths of members, 0 for none.
- * @param powerShare       deaths that take the power with them.
- * @param midwayShare      deaths in the middle of a disk's operations.
- * @param pauseMeanNs      time between pauses, 0 for none.
- * @param clockMeanNs      time between steps of a clock, 0 for none.
- * @param isClockDrifting  clocks run at rates of their own.
- * @param closeShare       deaths that are orderly closes instead.
- * @param diskFaultMeanNs  time between failing disk operations, 0 for none.
- * @param snapshotEntries  entries between snapshots.
- * @param timeoutMinMs     shortest election timeout.
- * @param timeoutMaxMs     longest election timeout.
- * @param spares           members that are not in the cluster at first.
- * @param trailingEntries  entries kept in the log behind a snapshot.
- * @param sessionTimeoutMs log time after which a silent session expires.
- * @param weak             mask of the members whose disks may be damaged or lost, never as many as a majority could not do without.
- * @param damageShare      starts of a weak member that find its disk damaged.
- * @param blankShare       of those, starts that find it blank.
- * @param fullMeanNs       time between disks that run full, 0 for never.
- * @param changeMeanNs     time between changes of members, transfers of leadership and snapshots on demand, 0 for none.
- * @param isChanging       members are added and removed as well.
- * @param standing         mask of the members whose wall clocks stand still.
- * @param isQuorumAlone    only a random quorum is healed.
- * @param moments          deaths at moments that matter.
- * @param bounds           how narrow everything is.
- * @param clocks           how wrong wall clocks are.
- * @param features         what runs besides the clients' basic operations.
- * @param cache            how few pages members keep in memory, and what happens to the others.
- * @param variant          how the run differs from a cluster with fixed settings.
+ * @param members the initial cluster size, from 1 to 7.
+ * @param clients the number of concurrent clients.
+ * @param durability the durability level: {@code group}, {@code os} or {@code interval}.
+ * @param loss the probability that a message is lost.
+ * @param duplication the probability that a message arrives twice.
+ * @param corruption the probability that a message has a bit flipped.
+ * @param delay the probability that a message is delayed, by up to {@code delayMaxNs}.
+ * @param latencyNs the base latency of every message.
+ * @param refusal the probability that the network rejects a send.
+ * @param partitionMeanNs the mean time between partitions; 0 for none.
+ * @param crashMeanNs the mean time between member crashes; 0 for none.
+ * @param powerShare the fraction of crashes that are power losses.
+ * @param midwayShare the fraction of crashes that happen during a disk operation.
+ * @param pauseMeanNs the mean time between process pauses; 0 for none.
+ * @param clockMeanNs the mean time between wall-clock jumps; 0 for none.
+ * @param isClockDrifting whether the members' monotonic clocks run at different rates.
+ * @param closeShare the fraction of crashes that are replaced by a clean shutdown.
+ * @param diskFaultMeanNs the mean time between failed disk operations; 0 for none.
+ * @param snapshotEntries the number of log entries between snapshots.
+ * @param timeoutMinMs the minimum election timeout.
+ * @param timeoutMaxMs the maximum election timeout.
+ * @param spares the number of additional members that may join later.
+ * @param trailingEntries how many entries before a snapshot stay in the log.
+ * @param sessionTimeoutMs the log time after which an idle session expires.
+ * @param weak a bit mask of the members whose disks may be damaged or lost; always a minority.
+ * @param damageShare the probability that a weak member's disk is damaged before it starts.
+ * @param blankShare the probability that such damage is the loss of the entire disk.
+ * @param fullMeanNs the mean time between full-disk faults; 0 for none.
+ * @param changeMeanNs the mean time between membership changes, leadership transfers and requested snapshots; 0 for none.
+ * @param isChanging whether the initial members may be removed and added too, not only the spares.
+ * @param standing a bit mask of the members whose wall clocks are stopped.
+ * @param isQuorumAlone whether only a random quorum recovers when the faults end.
+ * @param moments the rates of crashes at critical moments.
+ * @param bounds resource limits and load.
+ * @param clocks the errors of the wall clocks.
+ * @param features the features that run in addition to basic client operations.
+ * @param cache the page cache's size and the rates of page damage.
+ * @param variant how the run differs from a cluster with fixed settings.
  */
 record FaultMix(
     int members,
@@ -92,20 +91,20 @@ record FaultMix(
     private static final int ROUND_TRIPS = 4;
     private static final long MS = 1_000_000L;
     private static final int ALL_MAX = 8;
-    /** Three of them. */
+    /** Three days, the largest injected wall-clock error. */
     static final long DAYS_MS = 259_200_000L;
     private static final int AGENTS = 5;
-    /** A smaller cache has no 2Q queue. */
+    /** The smallest page cache that uses 2Q eviction. */
     private static final int TWO_QUEUE_PAGES_MIN = 1_024;
 
     /**
-     * Deaths that come right when something was said, since what matters is what is left of it then.
+     * The rates of crashes that directly follow a message. They test whether the state behind that message was durable.
      *
-     * @param afterVote            votes, given or asked for, after which the member dies.
-     * @param afterAcknowledgement acknowledgements of entries after which it does.
-     * @param youngLeader          leaders that die, or are cut off, with the first thing they say or just before it.
-     * @param blackoutMeanNs       time between moments at which all members die at once, right after a client was answered; 0 for none.
-     * @param restartMaxNs         longest time until a member that died starts again.
+     * @param afterVote the probability that a member crashes after requesting or granting a vote.
+     * @param afterAcknowledgement the probability that a member crashes after acknowledging entries.
+     * @param youngLeader the probability that a new leader crashes or is isolated just before or after its first message.
+     * @param blackoutMeanNs the mean time between power losses of all members right after a client reply; 0 for none.
+     * @param restartMaxNs the maximum delay before a crashed member restarts.
      */
     record Moments(double afterVote, double afterAcknowledgement, double youngLeader, long blackoutMeanNs, long restartMaxNs) {
         private static Moments draw(final SplittableRandom random) {
@@ -120,32 +119,29 @@ record FaultMix(
     }
 
     /**
-     * Election timeouts differ by some round trips: where several of them run out before anybody can hear of a candidate, votes are split again and
-     * again (§9.3: the range must be wide against the time that messages take), and there is little to demand of the members.
+     * Widens the election timeout range to several round trips. With a narrower range, votes split repeatedly and progress cannot be expected
+     * (Ongaro's dissertation, §9.3).
      */
     FaultMix {
         timeoutMaxMs = Math.max(timeoutMaxMs, timeoutMinMs + (int)(ROUND_TRIPS * 2 * latencyNs / MS));
     }
 
     /**
-     * Longest time that a member needs for entries that it lacks: an agent without many turns sends one message in each, and small ones hold a single
-     * entry.
-     *
-     * @param entries that it lacks.
-     * @return on virtual time.
+     * Returns the longest simulated time that a member may need to receive this many missing entries. In the worst case a slow agent sends one small
+     * message per turn, each with a single entry.
      */
     long replicationNs(final long entries) {
         return entries * TURN_NS * MESSAGE_BYTES_MIN / bounds.messageBytesMax();
     }
 
     /**
-     * How little there is of what is needed.
+     * The resource limits and extra load of a run.
      *
-     * @param messageBytesMax records that go into one message.
-     * @param slowAgent       gets far fewer turns than the others on every member, -1 for none: a slow disk, a slow state machine.
-     * @param floodMeanNs     time between floods of requests, 0 for none.
-     * @param rotMeanNs       time between bits that flip on the disk of a weak member that runs, 0 for none.
-     * @param viewMeanNs      time for which a view of each member's state is held, 0 for none.
+     * @param messageBytesMax the maximum bytes of log records in one message.
+     * @param slowAgent the agent that is rarely scheduled on every member, to model a slow disk or state machine; -1 for none.
+     * @param floodMeanNs the mean time between request floods; 0 for none.
+     * @param rotMeanNs the mean time between bit flips on the disk of a running weak member; 0 for none.
+     * @param viewMeanNs the mean time for which a read view of each member is held open; 0 for no views.
      */
     record Bounds(int messageBytesMax, int slowAgent, long floodMeanNs, long rotMeanNs, long viewMeanNs) {
         private static Bounds draw(final SplittableRandom random) {
@@ -160,11 +156,11 @@ record FaultMix(
     }
 
     /**
-     * What wall clocks of members show. Log time must not care.
+     * The errors of the members' wall clocks, which must not affect log time.
      *
-     * @param wallSpread how far they are from the right time at first, at most, in ms.
-     * @param wallStep   how far they step at most, in ms.
-     * @param wallDrift  how much they gain or lose at most, of 1.
+     * @param wallSpread the maximum initial error, in milliseconds.
+     * @param wallStep the maximum size of a clock jump, in milliseconds.
+     * @param wallDrift the maximum drift rate, as a fraction.
      */
     record Clocks(long wallSpread, long wallStep, double wallDrift) {
         private static Clocks draw(final SplittableRandom random) {
@@ -177,14 +173,14 @@ record FaultMix(
     }
 
     /**
-     * The features around the log that a run of the key-value machine uses.
+     * The optional features that a run of the key-value machine exercises.
      *
-     * @param isMixedWrites    clients also send batches, range deletions, table commands and writes to keys of their own.
-     * @param isWatch          watchers maintain mirrors of the store.
-     * @param isExpiryBurst    thousands of keys expire at once after healing.
-     * @param backupMeanNs     time between backups, 0 for none.
-     * @param backupFaultShare backups that find their directory damaged or lose power.
-     * @param isRestore        the cluster is lost and restored from a backup while its clients keep running.
+     * @param isMixedWrites whether clients also send batches, range deletions, table commands and writes to unique keys.
+     * @param isWatch whether watchers maintain mirrors of the store.
+     * @param isExpiryBurst whether thousands of keys expire at once after the faults are healed.
+     * @param backupMeanNs the mean time between backups; 0 for none.
+     * @param backupFaultShare the fraction of backups that find their directory damaged or lose power.
+     * @param isRestore whether the cluster is lost and restored from a backup while its clients keep running.
      */
     record Features(boolean isMixedWrites, boolean isWatch, boolean isExpiryBurst, long backupMeanNs, double backupFaultShare, boolean isRestore) {
         static final Features NONE = new Features(false, false, false, 0, 0, false);
@@ -199,11 +195,11 @@ record FaultMix(
     }
 
     /**
-     * The page cache.
+     * The page cache's size and the rates of page damage.
      *
-     * @param cachePages      its size; 0 for one that holds everything.
-     * @param pageFlipMeanNs  time between bits that flip in the pages on a weak member's disk; 0 for never.
-     * @param readErrorMeanNs the same for pages that cannot be read any more.
+     * @param cachePages the cache size in pages; 0 for a cache that holds the entire state.
+     * @param pageFlipMeanNs the mean time between bit flips in the stored pages of a weak member; 0 for none.
+     * @param readErrorMeanNs the mean time between faults that make stored pages unreadable; 0 for none.
      */
     record Cache(int cachePages, long pageFlipMeanNs, long readErrorMeanNs) {
         private static Cache draw(final SplittableRandom random) {
@@ -214,25 +210,28 @@ record FaultMix(
     }
 
     /**
-     * The checkers of the features read a member's state at any moment, so there a member whose pages may be damaged keeps them all in memory. An
-     * expiry burst has a deadline, which a member that waits for a snapshot after every few pages is not meant to meet.
+     * Returns a member's cache size in pages, or 0 if its cache must hold the entire state. That applies to a member whose disk may be damaged while
+     * feature checkers read its state. It also applies in runs with an expiry burst, whose deadline a member with a tiny cache could not meet.
      */
     int cachePagesOf(final int id) {
         return isWeak(id) && features.isMixedWrites() || features.isExpiryBurst() ? 0 : cache.cachePages();
     }
 
-    /** Whether pages are damaged under a running member that reads them. */
+    /** Returns true if this run damages stored pages of a running member that reads them through its cache. */
     boolean hasPageDamage() {
         return weak != 0 && "group".equals(durability) && cachePagesOf(Long.numberOfTrailingZeros(weak)) > 0 &&
             cache.pageFlipMeanNs() + cache.readErrorMeanNs() > 0;
     }
 
-    /** The checkers of the features and of an upgrade read the state at any moment, and expect no damaged page. */
+    /**
+     * Returns true if this run damages a single node's newest snapshot. Runs with features or an upgrade are excluded, because their checkers read
+     * the state at any time and expect intact pages.
+     */
     boolean hasSnapshotDamage() {
         return variant.isSnapshotDamage() && variant.isSingleNode() && !variant.isUpgrade() && !features.isMixedWrites();
     }
 
-    /** @return what the simulation of a seed draws. */
+    /** Returns the fault mix that a simulation with this seed uses. */
     static FaultMix of(final long seed) {
         return of(seed, Reduction.NONE);
     }
@@ -241,13 +240,13 @@ record FaultMix(
         return reduction.of(draw(new SplittableRandom(seed).split())).withVariant();
     }
 
-    /** @return this mix without what its variant excludes. */
+    /** Returns a copy of this mix without the faults and features that are incompatible with its variant. */
     FaultMix withVariant() {
         final boolean isSingle = variant.isSingleNode();
         final boolean isLarge = variant.isLargeState() || variant.hasVolume();
-        // The checkers of the features copy the whole state again and again, and know only the key-value machine.
+        // The feature checkers repeatedly copy the entire state, and they support only the key-value machine.
         final Features kept = isLarge || variant.isUpgrade() ? Features.NONE : features;
-        // A version is switched only when every member is there with the new code.
+        // An upgrade completes only when every member runs the new code, so no member may be lost.
         final boolean mayLoseMembers = !variant.isUpgrade();
         final int pages = variant.hasVolume() ? 16 * cache.cachePages() :
             !isLarge ? cache.cachePages() : isSingle ? TWO_QUEUE_PAGES_MIN : 4 * cache.cachePages();
@@ -312,8 +311,8 @@ record FaultMix(
     }
 
     /**
-     * The mix of the cluster that a restore starts: one member, which the others join. No disk is damaged, because at first there is no second copy.
-     * Clocks are correct, because only the wall clock tells a restored member how old its backup is.
+     * Returns the mix for a cluster restored from backup, which starts with one member that the others join. No disk is damaged, because at first
+     * there is no second copy. Clocks are correct, because a restored member derives its backup's age from the wall clock.
      */
     FaultMix afterRestore() {
         return new FaultMix(
@@ -323,7 +322,7 @@ record FaultMix(
             variant);
     }
 
-    /** As many members as can be lost for good while the others go on. */
+    /** Returns a bit mask of a random minority, the largest that the cluster can lose and still have a quorum. */
     private static long minority(final SplittableRandom random, final int members) {
         long mask = 0;
         while (Long.bitCount(mask) < (members - 1) / 2) {
@@ -348,7 +347,7 @@ record FaultMix(
         return random.nextInt(3) == 0 ? 0 : random.nextDouble() * max;
     }
 
-    /** Between a fiftieth of the mean and all of it, small ones as likely as large ones; or never. */
+    /** Returns 0 (never) for a third of the draws, and otherwise a log-uniform interval between about {@code meanNs / 50} and {@code meanNs}. */
     private static long often(final SplittableRandom random, final long meanNs) {
         return random.nextInt(3) == 0 ? 0 : (long)(meanNs * Math.exp(-4 * random.nextDouble()));
     }

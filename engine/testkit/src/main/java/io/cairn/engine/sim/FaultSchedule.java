@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Decides when partitions, crashes, pauses, clock steps, disk faults and membership changes happen, and to whom.
- *
- * <p>Owner: one thread.
+ * Decides when partitions, crashes, pauses, clock jumps, disk faults and membership changes happen, and which members they affect. Single-threaded.
  */
 final class FaultSchedule {
     private static final long HANG_MEAN_NS = 1_000 * Timeline.MS;
@@ -133,7 +131,7 @@ final class FaultSchedule {
         }
     }
 
-    /** On one member or on all, and often across a restart. */
+    /** Starts a period of transient I/O errors on one member or all. Affected members are often restarted during it. */
     private void beginErrors(final SplittableRandom chances) {
         final PassingErrors.Period period = PassingErrors.Period.draw(chances, timeline.nowNs());
         for (final SimulatedMember member : chances.nextInt(3) == 0 ? members : List.of(any())) {
@@ -184,7 +182,7 @@ final class FaultSchedule {
         return members.get(random.current().nextInt(members.size()));
     }
 
-    /** Leaders, and those whose disks may be damaged then, more often than others. */
+    /** Picks the target of a fault, favouring the leader and the members whose disks may be damaged. */
     private int victim() {
         return switch (random.current().nextInt(4)) {
             case 0 -> random.current().nextInt(members.size());

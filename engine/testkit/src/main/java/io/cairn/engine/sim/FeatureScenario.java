@@ -6,19 +6,19 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * Runs the {@link FaultMix.Features} of one simulation: watchers, backups, an expiry burst and a restore. It has random numbers of its own, so a run
- * without features does not depend on it. Owner: one thread.
+ * Runs the {@link FaultMix.Features} of one simulation: watchers, backups, an expiry burst and a restore. It has its own random stream, so it does
+ * not affect runs without features. Single-threaded.
  */
 final class FeatureScenario {
     private static final long FAST_WATCHER_NS = 100_000_000L;
     private static final long SLOW_WATCHER_NS = 1_200_000_000L;
 
-    /** The simulation. */
+    /** The callbacks through which features drive the simulation. */
     interface Host {
-        /** Runs members, clients and faults for about a millisecond. */
+        /** Runs members, clients and faults for about one simulated millisecond. */
         void advance();
 
-        /** Checks the invariants after a client has driven a member. */
+        /** Checks the invariants after a client call has run a member's agents. */
         void onWork(int id);
 
         void event(String text);
@@ -81,7 +81,9 @@ final class FeatureScenario {
         }
     }
 
-    /** Calls {@link Host#advance} while a backup runs or the application waits, so it must not be called from there. */
+    /**
+     * Runs any application call or backup that is due. These call {@link Host#advance} while they wait, so {@code advance} must not call this method.
+     */
     void stepBlockingCalls(final long untilNs) {
         if (application != null) {
             application.step(untilNs);
@@ -91,7 +93,7 @@ final class FeatureScenario {
         }
     }
 
-    /** The cluster has healed, clients are idle, and its current members are at the same index. */
+    /** Runs the final checks of all features. The cluster must be healed, its clients idle, and its members at the same index. */
     void verify(final Supplier<List<SimulatedMember>> current) {
         final List<SimulatedMember> core = current.get();
         if (features.isMixedWrites()) {
@@ -116,12 +118,12 @@ final class FeatureScenario {
         }
     }
 
-    /** @return the backup from which this run restores its cluster, or null. */
+    /** Returns the backup from which this run restores its cluster, or null if the run has no restore. */
     BackupImage imageToRestore() {
         return features.isRestore() && backups != null ? backups.anyImage() : null;
     }
 
-    /** Restores onto the first of the new members. @return the state with which the new history begins. */
+    /** Restores the backup onto the first member of the new cluster, and returns the restored state. */
     Rows restore(final BackupImage image) {
         final BackupImage.Restored restored = image.open(mix.afterRestore(), random.split(), host.simulatedNs());
         image.restoreTo(members.get(0), random);

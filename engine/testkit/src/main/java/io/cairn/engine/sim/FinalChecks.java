@@ -10,13 +10,12 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * What must hold once all faults are healed: clients make progress, members reach the same state, and they close without a leak.
- *
- * <p>Owner: one thread.
+ * The checks that run after all faults are healed: clients make progress, members converge to the same state, and they close without leaks.
+ * Single-threaded.
  */
 final class FinalChecks {
     private static final long PROGRESS_MAX_NS = 30_000 * Timeline.MS;
-    /** Time that members get to recover from passing errors without a restart. */
+    /** How long members get to recover from transient I/O errors before they are restarted. */
     private static final long RECOVERY_NS = 3_000 * Timeline.MS;
     private static final long EXTENSION_NS = 10_000 * Timeline.MS;
 
@@ -37,13 +36,13 @@ final class FinalChecks {
         clients = shared.clients();
     }
 
-    /** Starts the time that members get to recover by themselves. */
+    /** Starts the grace period in which members may recover without a restart. */
     void begin() {
         restartNs = timeline.nowNs() + RECOVERY_NS;
         backlog = Long.MAX_VALUE;
     }
 
-    /** @return false if the cluster needs an operator to make progress, and its members say so. */
+    /** Runs until every client has made progress and all members have converged. Returns false if the members report that they need an operator. */
     boolean runUntilSettled() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
         begin();
@@ -63,7 +62,8 @@ final class FinalChecks {
         while (isInTime && !isSettled()) {
             isInTime = stepWithin(settledNs, "members do not come to the same index and version");
         }
-        // What passing errors have done to the files shows only at the next start. What they have done to the state shows only without one.
+        // Restart in half of the runs: transient errors that harmed files show only after a restart, and those that harmed in-memory state show only
+        // without one.
         if (isInTime && members.stream().anyMatch(member -> member.errors().hasHitDisk()) && shared.random().current().nextBoolean()) {
             restart(PassingErrors::hasHitDisk, Coverage.Event.RESTART_AFTER_ERRORS);
             final long restartedNs = timeline.nowNs() + PROGRESS_MAX_NS;
@@ -86,10 +86,10 @@ final class FinalChecks {
     }
 
     /**
-     * Runs one step.
+     * Runs one simulation step, and fails if the deadline has passed.
      *
-     * @param otherwise describes the failure if the deadline has passed.
-     * @return false if the deadline has passed because the cluster needs an operator.
+     * @param otherwise the description to use in that failure.
+     * @return false if the deadline was missed because the cluster needs an operator.
      */
     boolean stepWithin(final long deadlineNs, final Object otherwise) {
         cluster.step();
@@ -112,8 +112,8 @@ final class FinalChecks {
     }
 
     /**
-     * A member with a tiny cache and a slow Snapshotter waits for a snapshot after every few entries, so no fixed time suffices for what a flood of
-     * requests has left it to apply. It gets more time only while that backlog shrinks.
+     * Extends the deadline if the backlog of unapplied entries is shrinking. A member with a tiny cache and a slow Snapshotter waits for a snapshot
+     * every few entries, so no fixed deadline covers the backlog after a request flood.
      */
     private boolean extendWhileBacklogShrinks() {
         final long before = backlog;
@@ -123,7 +123,7 @@ final class FinalChecks {
         return backlog > 0 && backlog < before;
     }
 
-    /** Entries that the member farthest behind lacks. */
+    /** Returns how many entries the shortest log lacks compared with the longest, among running members. */
     private long lackingMax() {
         final long[] ends = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().appendedIndex()).sorted().toArray();
         return ends.length == 0 ? 0 : ends[ends.length - 1] - ends[0];
@@ -138,7 +138,7 @@ final class FinalChecks {
         return true;
     }
 
-    /** Those that must reach the same state: all members of the cluster that are not gone for good. */
+    /** Returns the members that must converge: those in the leader's configuration that are not permanently down. */
     private List<SimulatedMember> survivors() {
         final SimulatedMember leading = members.get(cluster.leader());
         final List<SimulatedMember> survivors = new ArrayList<>();
@@ -172,7 +172,10 @@ final class FinalChecks {
         return !survivors.isEmpty() && survivors.stream().noneMatch(member -> EngineAccess.isRebuilding(member.engine()));
     }
 
-    /** The checks read all pages, and may be the first to meet a damaged one. Its member then has to recover, and they begin again. */
+    /**
+     * Compares the members' final states. This reads every page and may uncover a damaged one; the comparison is then repeated after that member has
+     * recovered.
+     */
     void verify() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
         boolean isInTime = true;
@@ -202,7 +205,8 @@ final class FinalChecks {
     private void compareStates() {
         final List<SimulatedMember> survivors = survivors();
         final StorageEngine first = survivors.get(0).engine();
-        // None of them gets a turn meanwhile: an idle leader logs the time, and whoever asks the engine itself gives it turns.
+        // Compute the digests directly, without running any member. A request to the engine would run it, and an idle leader could then append a
+        // tick.
         final long digest = EngineAccess.digest(first);
         for (final SimulatedMember member : survivors) {
             cluster.follow(member);
@@ -221,7 +225,7 @@ final class FinalChecks {
         shared.features().verify(this::survivors);
     }
 
-    /** Closes every member and checks that it leaks no page, file, mapping or lock. */
+    /** Closes every member and checks that it leaks no pages, files, mappings or locks. */
     void closeAll() {
         for (final SimulatedMember member : members) {
             if (member.isUp()) {

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Checks that a full volume has a way out. After healing, the {@link VolumeFiller} must get to its end without a long gap: its writes are accepted or
- * refused, its deletes are accepted, and then its writes are accepted again. The faults may have ended before the volumes were full, so members
- * crash, lose power and are damaged a few more times. Owner: one thread.
+ * Checks that a cluster can recover from full volumes. After the faults are healed, the {@link VolumeFiller} must finish without a long stall: its
+ * writes are accepted or rejected, its deletes succeed, and then writes succeed again. The faults may end before the volumes fill, so this class
+ * injects a few more crashes, power losses and bit flips. Single-threaded.
  */
 final class FullVolumeChecker {
     private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
@@ -37,12 +37,12 @@ final class FullVolumeChecker {
         crashesLeft = random.nextInt(CRASHES_MAX + 1);
     }
 
-    /** During the faults. */
+    /** Lets the filler send requests while faults are still being injected. */
     void step() {
         filler.step();
     }
 
-    /** @return false if the cluster needs an operator for another reason, and its members say so. */
+    /** Runs until the filler is done. Returns false if the members report that they need an operator for an unrelated reason. */
     boolean finish(final FinalChecks checks) {
         long progress = -1;
         long deadlineNs = 0;
@@ -64,8 +64,8 @@ final class FullVolumeChecker {
     }
 
     /**
-     * After healing, an operator adds space where no way out is promised: the members of a cluster, or a node whose compactions may have failed,
-     * may not give up their fallbacks; or a member has fallen so far behind that it needs room for a snapshot from the leader.
+     * Acts as an operator who adds disk space in the cases where Cairn cannot free it. Either the fallback snapshot must be kept, on cluster members
+     * or on a node whose compactions may have failed, or a lagging member needs room for a snapshot from the leader.
      */
     void addSpaceIfDue() {
         if (timeline.nowNs() < operatorAtNs) {

@@ -13,8 +13,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * Views of members' states that are held for a while, over deaths and installations too: what they show never changes, whatever is applied meanwhile.
- * Owner: one thread.
+ * Holds read views of the members' states open, also across crashes and snapshot installations, and checks that their contents never change.
+ * Single-threaded.
  */
 final class HeldViews {
     private final List<SimulatedMember> members;
@@ -23,7 +23,7 @@ final class HeldViews {
     private final LongSupplier clock;
     private final Coverage coverage;
     private final ReadView[] views;
-    /** The engine that has the files of a view open. */
+    /** The engine from which each view was opened, and which holds its files open. */
     private final StorageEngine[] engines;
     private final FaultMix mix;
     private final long[] digests;
@@ -39,7 +39,7 @@ final class HeldViews {
         this.random = random;
         this.clock = clock;
         this.coverage = coverage;
-        // Each view is read twice, from end to end.
+        // Open views less often if the state is large, because each view is scanned twice in full.
         meanNs = mix.bounds().viewMeanNs() * (mix.variant().isLargeState() || mix.variant().hasVolume() ? 10 : 1);
         final int all = mix.members() + mix.spares();
         views = new ReadView[all];
@@ -49,7 +49,7 @@ final class HeldViews {
         untilNs = new long[all];
     }
 
-    /** Open or close what is due. */
+    /** Verifies and closes each view whose holding time has elapsed, and opens a new one. */
     void step() {
         for (int id = 0; meanNs != 0 && id < views.length; id++) {
             if (clock.getAsLong() >= untilNs[id]) {
@@ -91,10 +91,11 @@ final class HeldViews {
             } catch (final DamagedPageException ex) {
                 members.get(id).expect(ex);
             } catch (final SimulatedCrash powerLost) {
-                // The member's disk is off, and the member dies at its next step.
+                // The member's disk has lost power, and the member crashes at its next step.
                 return;
             } catch (final IllegalStateException ex) {
-                // Even a cache that holds everything reads old page versions from their snapshot, and a dead process has no files.
+                // Expected after a crash: even a large cache reads old page versions from snapshot files, which the crashed process no longer has
+                // open.
                 if (isRunning || !String.valueOf(ex.getMessage()).endsWith("belongs to a process that died")) {
                     throw ex;
                 }
@@ -104,7 +105,7 @@ final class HeldViews {
         }
     }
 
-    /** No more views. */
+    /** Verifies and closes all open views. */
     void end() {
         for (int id = 0; id < views.length; id++) {
             letGo(id);

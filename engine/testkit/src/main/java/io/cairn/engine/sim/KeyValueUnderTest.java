@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
-/**
- * The machine that is built in: what its clients see must be linearizable, by key. Owner: one thread.
- */
+/** Tests the built-in key-value machine: the clients' history must be linearizable for each key. Single-threaded. */
 final class KeyValueUnderTest implements MachineUnderTest {
     private static final long BUDGET = 400_000;
 
@@ -27,7 +25,7 @@ final class KeyValueUnderTest implements MachineUnderTest {
 
     @Override
     public void configure(final int member, final EngineContext context) {
-        // It is what an engine runs unless it is told otherwise.
+        // The key-value machine is the engine's default, so there is nothing to configure.
     }
 
     @Override

@@ -16,7 +16,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * Puts, gets, compare-and-sets, deletes and increments on a few keys, written down as a history, and a key that lives for a while. Owner: one thread.
+ * A workload of puts, gets, compare-and-sets, deletes and increments on a few keys, recorded for the linearizability check. It also exercises a key
+ * with a time to live. Single-threaded.
  */
 final class KeyValueWorkload implements Workload {
     private static final int PLAIN_KEYS = 2;
@@ -28,9 +29,12 @@ final class KeyValueWorkload implements Workload {
     private final LongSupplier clock;
     private final List<Operation> history;
     private final int readPercent;
-    /** Long values fill segments, so that logs are released sooner. */
+    /** Lengthens values so that segments fill quickly and logs are compacted sooner. */
     private final String padding;
-    /** Not of many: a member that cannot commit answers no read behind one that waits for a write. */
+    /**
+     * Whether this client pipelines a read after some writes. At most one client does, because on a member that cannot commit, such a read blocks all
+     * later reads.
+     */
     private final boolean isReadingBack;
     private final boolean isPermanentKeys;
     private final LivingKey living;
@@ -89,7 +93,7 @@ final class KeyValueWorkload implements Workload {
         if (random.nextInt(100) < readPercent) {
             kind = Operation.Kind.GET;
         } else if (isReadingBack && choice > 7) {
-            // A key that nobody else writes.
+            // Use a key that only this client writes, so the read-back has a known result.
             kind = Operation.Kind.PUT;
             keyText = "o" + id + "." + life;
             value = "v" + ++valueCount;

@@ -4,15 +4,15 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * A key with a time to live, of which nobody but its client knows: it is there for as long as it was put for, and not for longer, by the time that
- * really passes. Owner: one thread.
+ * A key with a time to live that only one client uses. It checks against true simulated time that the key expires neither too early nor too late.
+ * Single-threaded.
  */
 final class LivingKey {
     private static final long NS_PER_MS = 1_000_000L;
     private static final int TTL_MAX_MS = 3_000;
-    /** What a change of leaders and a start may take from it. */
+    /** How much earlier a key may expire because of a leader change or a restart. */
     private static final long EARLY_MS = 500;
-    /** What they may add, and the time until the entry is committed with which it expires. */
+    /** How much later a key may expire because of leader changes, restarts, and the time to commit the entry that expires it. */
     private static final long LATE_MS = 5_000;
 
     private final int client;
@@ -33,7 +33,7 @@ final class LivingKey {
         this.coverage = coverage;
     }
 
-    /** @return true when another one is to be put, false when this one is to be looked for. */
+    /** Chooses the next operation. Returns true to put a new key, or false to read the current one. */
     boolean next() {
         askedNs = clock.getAsLong();
         final boolean isPut = !isThere || random.nextInt(16) == 0;
@@ -54,7 +54,7 @@ final class LivingKey {
         return ttlMs;
     }
 
-    /** The key may have been rolled back. */
+    /** Stops tracking the current key, because a restore from backup may have rolled it back. */
     void forget() {
         isThere = false;
     }
@@ -64,7 +64,10 @@ final class LivingKey {
         isThere = true;
     }
 
-    /** Where members' monotonic clocks run at rates of their own, it lives for as long as the leader takes for that time. */
+    /**
+     * Checks the result of a read against the key's age. Runs with drifting monotonic clocks skip the check, because expiry follows the leader's
+     * clock.
+     */
     void onFound(final boolean isFound) {
         if (!isThere) {
             return;

@@ -8,27 +8,30 @@ import io.cairn.wal.LogCursor;
 import io.cairn.wal.WriteAheadLog;
 
 /**
- * Log time, by which keys and sessions expire, against the time that really passes, whatever the members' wall clocks say: a leader's log time keeps
- * the pace of its monotonic clock, and a new leader goes on from the one before. It is late by what the last entry took to reach it, which is as long
- * as it was paused or cut off with that entry on its way, and otherwise early or late by what a start may be wrong by. Owner: one thread.
+ * Checks log time, by which keys and sessions expire, against true simulated time, regardless of the members' wall clocks. A leader's log time must
+ * advance at the rate of its monotonic clock, and a new leader must continue from its predecessor's log time. A new leader may lag by the time that
+ * the last entry took to reach it, including pauses and partitions. Beyond that it may differ only by the error of a restart. Single-threaded.
  */
 final class LogTimeJudge {
     private static final long NS_PER_MS = 1_000_000L;
-    /** A thousandth is what the wall clock may change; the rest are roundings, and the half millisecond between two looks at the clocks. */
+    /**
+     * The tolerated rate error: the wall clock may adjust log time by 0.1%. {@code PACE_MS} also allows for rounding and for half a millisecond
+     * between clock reads.
+     */
     private static final double PACE = 0.001;
     private static final double PACE_MS = 3;
-    /** What a start does not know, and what log time had been late by before. */
+    /** The tolerated jump at a leader change, which covers the uncertainty of a restart and any earlier lag of log time. */
     private static final double START_MS = 300;
-    /** Where the monotonic clocks of members run at rates of their own, a member that has not heard the leader for a while is wrong by as much. */
+    /** The tolerated jump if monotonic clocks drift, because a member that has not heard from the leader for a while accumulates that drift. */
     private static final double DRIFTING_MS = 60_000;
 
     private final double wrongMaxMs;
     private final double paceMs;
     private final Coverage coverage;
-    /** Generation and index of the last entry of each member, and when it got there: its own, or of a leader whose log time it goes on with. */
+    /** The position (generation and index) of each member's last log entry. {@code seenMs} holds the time at which the member appended it. */
     private final long[] seen;
     private final double[] seenMs;
-    /** Term of that entry. */
+    /** The term of each member's last log entry. */
     private final long[] seenTerm;
     private long term;
     private double ownOffsetMs;
@@ -37,14 +40,11 @@ final class LogTimeJudge {
     private double latestMs;
     private boolean isKept;
 
-    /**
-     * @param mix      of the run.
-     * @param coverage counts.
-     */
     LogTimeJudge(final FaultMix mix, final Coverage coverage) {
         this.coverage = coverage;
         wrongMaxMs = mix.isClockDrifting() ? DRIFTING_MS : START_MS;
-        // A single node reads its monotonic clock once per millisecond of its wall clock, which may be almost three of its own.
+        // Double the tolerance on a single node. It reads its monotonic clock once per wall-clock millisecond, which may span almost three monotonic
+        // milliseconds.
         paceMs = mix.variant().isSingleNode() ? 2 * PACE_MS : PACE_MS;
         seen = new long[mix.members() + mix.spares()];
         seenMs = new double[seen.length];
@@ -52,11 +52,10 @@ final class LogTimeJudge {
     }
 
     /**
-     * A member did a step of work.
+     * Checks the timestamp of a leader's newest entry after the member has done a step of work.
      *
-     * @param member      that did.
-     * @param nowNs       real time.
-     * @param isCommitted whether anything was ever committed: until then a member may begin anew.
+     * @param nowNs the true simulated time.
+     * @param isCommitted whether any entry was ever committed. Until then, log time may start over.
      */
     void onWork(final SimulatedMember member, final long nowNs, final boolean isCommitted) {
         final StorageEngine engine = member.engine();
@@ -91,12 +90,12 @@ final class LogTimeJudge {
         }
     }
 
-    /** Time has passed while a single node started, so the entries that it has logged meanwhile cannot be judged. */
+    /** Skips the entries that a single node logged during startup, because the times at which they were appended are unknown. */
     void onStartedAlone(final SimulatedMember member) {
         seen[member.id()] = EngineAccess.log(member.engine()).appendedPosition();
     }
 
-    /** A member starts and cannot know for how long it was off: it goes on from its last entry as if that had just arrived. */
+    /** Records that a restarting member cannot tell how long it was down, so it continues as if its last entry had just arrived. */
     void onTimeOffLost(final int id, final long nowNs) {
         seenMs[id] = (double)nowNs / NS_PER_MS;
     }
@@ -105,7 +104,11 @@ final class LogTimeJudge {
         return entry.timestampMs() - MemberClocks.EPOCH_MS;
     }
 
-    /** @param heardOffsetMs log time less real time of the last entry that a new leader had heard, when that arrived. */
+    /**
+     * Checks the rate of log time within a term, and its continuity across a leader change.
+     *
+     * @param heardOffsetMs log time minus true time for the last entry that the new leader received, measured at its arrival.
+     */
     private void judge(
         final int id, final long newTerm, final double logMs, final double realMs, final double ownMs, final double heardOffsetMs) {
         if (newTerm == term) {
@@ -132,15 +135,14 @@ final class LogTimeJudge {
         latestMs = Math.max(latestMs, offsetMs);
     }
 
-    /** @return what log time is now, as far as anybody said. */
+    /** Returns the current log time, extrapolated from the last entry that was checked. */
     long nowMs(final long nowNs) {
         return MemberClocks.EPOCH_MS + Math.round(offsetMs + (double)nowNs / NS_PER_MS);
     }
 
     /**
-     * @param id of a member.
-     * @return whether it goes on with the log time of now: one that every later leader has to go on with, or that it heard of the present one, whose
-     *     entries may still be committed.
+     * Returns true if the member must continue the current log time. That holds once an entry was committed, or if the member has entries from the
+     * current leader, which may still be committed.
      */
     boolean isKeptBy(final int id) {
         return isKept || term != 0 && seenTerm[id] == term;

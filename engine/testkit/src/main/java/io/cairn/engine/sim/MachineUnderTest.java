@@ -7,76 +7,60 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
-/**
- * What a simulated cluster runs: the state machine, what its clients ask, and what must hold of it beside what must hold of every cluster. One for
- * each run. Owner: one thread.
- */
+/** Plugs a state machine into the simulator, with its client workload and its own invariants. Each run has one instance. Single-threaded. */
 interface MachineUnderTest {
-    /**
-     * A member is about to start.
-     *
-     * @param member  whose id it is.
-     * @param context of its engine.
-     */
+    /** Configures the engine context of a member that is about to start. */
     void configure(int member, EngineContext context);
 
-    /**
-     * What a client asks.
-     *
-     * @param client   number of the client.
-     * @param random   its chances.
-     * @param clock    the time.
-     * @param coverage counts what happens.
-     * @return its workload.
-     */
+    /** Creates the workload of one simulated client. */
     Workload newWorkload(int client, SplittableRandom random, LongSupplier clock, Coverage coverage);
 
     /**
-     * All is over and quiet.
+     * Runs the final checks after the faults are healed and the clients are idle.
      *
-     * @param members that have come to the same index, by id.
-     * @throws AssertionError when something does not hold.
+     * @param members the ids of the members that have converged to the same index.
+     * @throws AssertionError if an invariant is violated.
      */
     void verify(List<Integer> members);
 
-    /** A new history begins with this state. Only the key-value machine is restored. */
+    /** Resets the expected state after a restore from backup. Only the key-value machine supports this. */
     default void onRestored(final Rows rows) {
         throw new UnsupportedOperationException();
     }
 
-    /** @return true if that member has yet to be restarted with a new version of the machine. */
+    /** Returns true if the member has not yet been restarted with the new version of the machine. */
     default boolean runsOldCode(final int member) {
         return false;
     }
 
-    /** The member runs the new version from its next start on. */
+    /** Makes the member run the machine's new version from its next start. */
     default void installNewCode(final int member) {
         throw new UnsupportedOperationException();
     }
 
-    /** @return false while the healed cluster still owes a step of the machine. */
+    /** Returns false while the healed cluster must still complete a step for this machine, such as a version upgrade. */
     default boolean isSettled() {
         return true;
     }
 
-    /** @return where a client records the operations that must be linearizable. Only the key-value machine has such a history. */
+    /** Returns the list in which clients record operations for the linearizability check. Only the key-value machine has one. */
     default List<Operation> history() {
         throw new UnsupportedOperationException();
     }
 
-    /** @return operations that clients know or do not know the outcome of. */
+    /** Returns the number of client operations, including those with an unknown outcome. */
     long operationCount();
 
-    /** @return true for the machine that is built in, which takes commands of others as well. */
+    /** Returns true for the built-in key-value machine, to which other checkers and fault injectors may also send commands. */
     default boolean isKeyValue() {
         return false;
     }
 
-    /** @return keys whose history took more than the budget of the checker. */
+    /** Returns the number of keys for which the linearizability check exceeded its budget. */
     default int undecidedCount() {
         return 0;
     }
 
-    /** @return what a person does to see a run of this seed again. */
+    /** Returns instructions for reproducing the run with this seed. */
     String again(long seed);
 }

@@ -12,10 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * What operators do while everything else goes on: members added, removed and promoted, leadership handed over, snapshots on demand. Owner: one
- * thread.
- */
+/** Simulates an operator who adds, removes and promotes members, transfers leadership, and requests snapshots. Single-threaded. */
 final class MemberChanges {
     private final List<SimulatedMember> members;
     private final FaultMix mix;
@@ -33,7 +30,7 @@ final class MemberChanges {
         return "127.0.0.1:" + (20_000 + 10 * id);
     }
 
-    /** @return what was asked, for the log of events. */
+    /** Requests one random operation from the leader, and returns its description for the event log. */
     String change(final int leader, final StorageEngine engine) {
         final MemberControl control = EngineAccess.control(engine);
         final int all = mix.members() + mix.spares();
@@ -63,7 +60,7 @@ final class MemberChanges {
         if (mix.isChanging() && random.nextBoolean()) {
             exchange(leader, membership, all, edits);
         } else {
-            // Where disks may be damaged, only members whose disks never are come and go, or the weak would be a majority.
+            // Unless isChanging is set, change only spares: removing healthy members could make those with damaged disks a majority.
             edits.add(edit(membership, mix.isChanging() ? random.nextInt(all) : mix.members() + random.nextInt(mix.spares())));
         }
         control.change(new PendingChange(edits, random.nextInt(4) == 0, (text, code) -> {
@@ -78,7 +75,7 @@ final class MemberChanges {
         return "changes " + edits + " are asked for, of " + membership;
     }
 
-    /** To others, one to three of them, whoever it is now; or to the leader alone. */
+    /** Adds edits that replace the membership with one to three random members, or with the leader alone. */
     private void exchange(final int leader, final Membership membership, final int all, final List<PendingChange.Edit> edits) {
         final boolean isAlone = random.nextInt(3) == 0;
         long wanted = isAlone ? 1L << leader : 0;
@@ -95,7 +92,7 @@ final class MemberChanges {
         }
     }
 
-    /** Somebody takes a snapshot while something else goes on. */
+    /** With probability one half, requests a snapshot on a random member so that it overlaps another operation. */
     void snapshotBeside(final Coverage.Event event) {
         final SimulatedMember member = members.get(random.nextInt(members.size()));
         if (random.nextBoolean() && member.isAwake() && member.engine().isServing()) {

@@ -6,14 +6,14 @@ import org.agrona.concurrent.NanoClock;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
-/** The monotonic clock and the wall clock of one member, and their faults. Owner: one thread. */
+/** Simulates one member's monotonic clock and wall clock, including their faults. Single-threaded. */
 final class MemberClocks implements NanoClock {
-    /** The right time when a simulation begins. */
+    /** The true wall-clock time at the start of a simulation. */
     static final long EPOCH_MS = 1_700_000_000_000L;
     private static final long NS_PER_MS = 1_000_000L;
     private static final double SLOW_RATE = 0.1;
     private static final long DAY_MS = 86_400_000L;
-    /** A member does not record a smaller change of its wall clock. */
+    /** A member does not persist wall-clock changes smaller than this. */
     private static final long KEPT_MS = 250;
 
     private final LongSupplier clock;
@@ -52,17 +52,17 @@ final class MemberClocks implements NanoClock {
         return maxMs == 0 ? 0 : random.nextLong(-maxMs, maxMs);
     }
 
-    /** The wall clock steps; the monotonic one does not. */
+    /** Makes the wall clock jump. The monotonic clock is not affected. */
     void step(final long byMs) {
         epochOffsetMs += byMs;
         coverage.add(Math.abs(byMs) > DAY_MS ? Coverage.Event.CLOCK_STEP_OF_DAYS : Coverage.Event.CLOCK_STEP);
     }
 
     /**
-     * It is about to start. A wall clock that was set while its member was off, or in the moment before it died, makes it wrong about log time by as
-     * much: that is the one thing which the bound does not promise, so the clock shows again what it showed when the member wrote it down.
+     * Before a member starts, undoes wall-clock changes that it has not persisted. Cairn's bound on log time explicitly excludes a wall clock that is
+     * changed while a member is down, or just before it crashes.
      *
-     * @return false when the member did not write it down, since its disk refused: it cannot know how long it was off.
+     * @return false if a disk error prevented the member from persisting its clock offset, so it cannot know how long it was down.
      */
     boolean setBack(final ClockFile file, final long logTimeMs) {
         final long keptMs = file.read();
@@ -80,13 +80,13 @@ final class MemberClocks implements NanoClock {
         runAt(1);
     }
 
-    /** Its monotonic clock hardly moves: what it takes for a moment is long for others. */
+    /** Slows the monotonic clock to a tenth of its rate, so that this member's timeouts fire much later than the others'. */
     void runSlowly() {
         runAt(ownRate * SLOW_RATE);
         coverage.add(Coverage.Event.CLOCK_NEARLY_STOPS);
     }
 
-    /** As it ran at first. */
+    /** Resets the monotonic clock to its initial rate. */
     void runAsUsual() {
         if (rate != ownRate) {
             runAt(ownRate);

@@ -4,9 +4,9 @@ import io.cairn.engine.node.storage.SimulationHooks;
 import io.cairn.snapshot.plan.Reason;
 import org.agrona.concurrent.NanoClock;
 
-/** The monotonic clock of a member, with the hooks that its engine finds there. Owner: one thread. */
+/** A member's monotonic clock, which also provides the simulation hooks to its engine. Single-threaded. */
 final class MemberHooks implements NanoClock, SimulationHooks {
-    /** Masks of agents, numbered as in {@code EngineContext.handDriven}. */
+    /** Bit masks of agents, numbered as in {@code EngineContext.handDriven}. */
     static final int SYNCER = 1 << 2;
     static final int SNAPSHOTTER = 1 << 4;
     static final int ALL_THAT_WRITE = SYNCER | 1 << 3 | SNAPSHOTTER;
@@ -24,7 +24,7 @@ final class MemberHooks implements NanoClock, SimulationHooks {
         this.coverage = coverage;
     }
 
-    /** The agents get no turns for that long, as if they hung in a call to the disk. Replaces an earlier block. */
+    /** Stops scheduling the given agents for the duration, as if they hung in a disk call. This replaces any earlier block. */
     void block(final int agents, final long durationNs) {
         blockedAgents = agents;
         blockedUntilNs = clock.nanoTime() + durationNs;
@@ -65,7 +65,7 @@ final class MemberHooks implements NanoClock, SimulationHooks {
             case REPLAY, IDLE -> coverage.add(Coverage.Event.SNAPSHOT_BY_REPLAY_OR_IDLENESS);
             case SPACE -> coverage.add(Coverage.Event.SNAPSHOT_BY_SPACE);
             default -> {
-                // Requests and full disks are counted where they are injected.
+                // Requested snapshots and full disks are counted where they are injected.
             }
         }
     }

@@ -4,24 +4,26 @@ import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * Bounds the memory of a process that simulates, whatever its heap limit. A crashed engine is dropped without being closed, so only a garbage
- * collection frees its direct buffers, and the JVM starts none for them until they are as large as the maximum heap. Thread safe.
+ * Limits the memory of a simulating process by triggering garbage collections. A crashed engine is dropped without being closed, so only a collection
+ * frees its direct buffers. The JVM would not start one until those buffers reach the maximum heap size. Thread-safe.
  */
 final class MemoryBudget {
     private static final long GARBAGE_BYTES_MAX = 384L << 20;
-    /** Estimate of what an engine maps for itself, which the JVM does not count. */
+    /** An estimate of the memory that each engine maps directly, which the JVM does not count. */
     private static final long ENGINE_BYTES = 1L << 20;
     private static final BufferPoolMXBean DIRECT = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
         .filter(pool -> "direct".equals(pool.getName())).findFirst().orElseThrow();
 
-    /** Lowest use since the last collection: direct buffers are freed by another thread, a little after it. */
+    /**
+     * The lowest memory use since the last collection. A minimum is needed because another thread frees direct buffers shortly after the collection.
+     */
     private static long liveBytes;
     private static long launches;
 
     private MemoryBudget() {
     }
 
-    /** An engine is about to start. */
+    /** Accounts for an engine that is about to start, and collects garbage if necessary. */
     static synchronized void onLaunch() {
         launches++;
         enforce();

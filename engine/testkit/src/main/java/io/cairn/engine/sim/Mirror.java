@@ -16,8 +16,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A watcher that maintains a map from the change stream, and compares it with the store whenever both are at the same index. It resumes on any member
- * and reads the store only at first and when the stream tells it to. Owner: one thread.
+ * A watcher that builds a copy of the store from the change stream, and compares the two whenever they are at the same index. It can resume on any
+ * member. It loads the full state only at the start and when the stream cannot continue. Single-threaded.
  */
 final class Mirror {
     private static final int MOVE_ONE_OF = 8;
@@ -38,7 +38,7 @@ final class Mirror {
     private long dueNs;
     private boolean isOfLostHistory;
 
-    /** @param pauseMaxNs between polls; a long pause spans snapshots and restarts. */
+    /** @param pauseMaxNs the maximum time between polls. A long pause spans snapshots and restarts. */
     Mirror(final List<SimulatedMember> members, final SplittableRandom random, final long pauseMaxNs, final Coverage coverage) {
         this.members = members;
         this.random = random;
@@ -58,12 +58,12 @@ final class Mirror {
         }
     }
 
-    /** The stream must refuse the watcher's position from now on. */
+    /** Records a restore from backup, after which the change stream must reject this watcher's old position. */
     void onRestored() {
         isOfLostHistory = true;
     }
 
-    /** Catches up with a member and compares. */
+    /** Catches up with a member's change stream and compares the mirror with its store. */
     void follow(final SimulatedMember source) {
         try {
             if (source.engine() != engine) {

@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /**
- * Adds two kinds of command to another workload: puts for {@link AcknowledgedWrites}, and commands whose effect depends on the state, which a
- * {@link Mirror} has to reproduce. They use keys of their own. Owner: one thread.
+ * Adds two kinds of command to another workload: puts of unique keys for {@link AcknowledgedWrites}, and state-dependent commands whose effects a
+ * {@link Mirror} must reproduce. Their keys are disjoint from those of the base workload. Single-threaded.
  */
 final class MixedWorkload implements Workload {
     private static final int KEYS = 8;
@@ -93,7 +93,7 @@ final class MixedWorkload implements Workload {
             case 1 -> batch.ifEqual(table, key(), value());
             case 2 -> batch.ifCount(table, key(), endKey(), random.nextInt(3));
             default -> {
-                // Unconditional.
+                // The batch has no condition.
             }
         }
         for (int left = 1 + random.nextInt(4); left > 0; left--) {
@@ -125,7 +125,7 @@ final class MixedWorkload implements Workload {
         return Rows.bytes("m" + random.nextInt(KEYS));
     }
 
-    /** Sometimes before the start of its range. */
+    /** Returns a random end key for a range. It sometimes precedes the start key, which tests empty ranges. */
     private byte[] endKey() {
         return Rows.bytes("m" + (KEYS - random.nextInt(KEYS / 2)));
     }

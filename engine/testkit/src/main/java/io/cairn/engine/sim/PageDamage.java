@@ -10,13 +10,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Damage to pages in snapshots, which a member finds only when its cache reads them or a snapshot copies them. Owner: one thread. */
+/** Damages pages in snapshot files. A member detects this only when its cache loads the page or a snapshot copies it. Single-threaded. */
 final class PageDamage {
     static final int PAGE_BYTES = 512;
     private static final int PAGES_MAX = 6;
-    /** The end of a page holds keys and values, where a flipped bit changes an answer and nothing else. */
+    /**
+     * Bit flips target this many bytes at the end of a page. They hold keys and values, so an undetected flip changes a result without breaking the
+     * tree.
+     */
     private static final int TAIL_BYTES = 32;
-    /** So many bytes at the end of an encoded record are those of its page. */
+    /** This many bytes at the end of an encoded page record are copied literally from the page. */
     private static final int ENCODED_TAIL_BYTES = 5;
 
     private final SimulatedStorageIo disk;
@@ -33,11 +36,7 @@ final class PageDamage {
         chain = snapshots.newestChain();
     }
 
-    /**
-     * Damages a few pages, mostly of the newest file and of the one that is cleaned next.
-     *
-     * @return false if it has found no page.
-     */
+    /** Damages a few pages, mostly in the newest snapshot and in the one that will be cleaned next. Returns false if no page was found. */
     boolean befall(final boolean isUnreadable) {
         final List<Element> all = snapshots.all();
         boolean isDamaged = false;
@@ -51,11 +50,7 @@ final class PageDamage {
         return isDamaged;
     }
 
-    /**
-     * Flips one bit in the newest chain: in a page, or anywhere in one of its files.
-     *
-     * @return false if it has found nothing to damage.
-     */
+    /** Flips one bit in the newest snapshot chain, in a page or anywhere in one of its files. Returns false if there was nothing to damage. */
     boolean flipOneOfTheNewestChain() {
         if (chain.isEmpty()) {
             return false;

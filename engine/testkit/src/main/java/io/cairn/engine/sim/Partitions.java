@@ -5,13 +5,11 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
-/**
- * Cuts and mends the links between members. Owner: one thread.
- */
+/** Creates and heals network partitions between members. Single-threaded. */
 record Partitions(List<SimulatedMember> members, SimulatedNetwork network, FaultMix mix, Coverage coverage, Consumer<String> events) {
     private static final long CUT_MAX_NS = 600_000_000L;
 
-    /** Replaces the current partition by another. @return how long it must last at least, in ns. */
+    /** Replaces the current partition with a new random one, and returns its minimum duration in nanoseconds. */
     long next(final SplittableRandom random, final IntSupplier leader) {
         long durationNs = 0;
         network.mend();
@@ -29,7 +27,7 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
             case 2, 3, 4, 5 -> {
                 final int id = leader.getAsInt();
                 final int ways = random.nextBoolean() ? 3 : 1 + random.nextInt(2);
-                // Long enough for another one to be elected while this one has not noticed yet, and both have clients.
+                // Isolate the leader long enough for a new one to be elected before it notices, so that both have clients.
                 durationNs = random.nextLong(CUT_MAX_NS);
                 for (int other = 0; other < count; other++) {
                     network.cut(id, other, other != id && (ways & 1) != 0);

@@ -25,13 +25,13 @@ import static io.cairn.wal.io.SimulatedOperation.READ;
 import static io.cairn.wal.io.SimulatedOperation.RENAME;
 
 /**
- * I/O errors of one member that end by themselves and leave its files intact. They last across restarts. Only the product meets them: the checkers
- * read the same disk without errors. Owner: one thread.
+ * Injects transient I/O errors into one member. They end by themselves, leave files intact, and persist across restarts. Only production code sees
+ * them; the checkers read the same disk without errors. Single-threaded.
  */
 final class PassingErrors implements FaultPlan {
     private static final long DURATION_MAX_NS = 800 * Timeline.MS;
 
-    /** What is wrong, and the operations that fail because of it. */
+    /** A cause of transient errors, with the file operations that it makes fail. */
     enum Cause {
         NO_DESCRIPTORS(Coverage.Event.NO_DESCRIPTORS, OPEN, CREATE, LIST, FORCE_DIRECTORY),
         PERMISSION_DENIED(Coverage.Event.PERMISSION_DENIED, OPEN, CREATE, MAKE_DIRECTORY, LIST, RENAME, DELETE, LINK),
@@ -49,12 +49,11 @@ final class PassingErrors implements FaultPlan {
     }
 
     /**
-     * One period of errors.
+     * One period of transient errors.
      *
-     * @param cause   of the errors.
-     * @param path    part of the paths that are affected.
-     * @param oneOf   one of so many operations fails.
-     * @param untilNs end of the period.
+     * @param path only paths that contain this string are affected.
+     * @param oneOf on average, one in this many operations fails.
+     * @param untilNs the time at which the period ends.
      */
     record Period(Cause cause, String path, int oneOf, long untilNs) {
         static Period draw(final SplittableRandom random, final long nowNs) {
@@ -90,7 +89,7 @@ final class PassingErrors implements FaultPlan {
         period = null;
     }
 
-    /** @param value true while the product runs, false while a checker does. */
+    /** Enables errors while production code runs, and disables them while a checker runs. */
     void productRuns(final boolean value) {
         isProductRunning = value;
     }
@@ -99,17 +98,17 @@ final class PassingErrors implements FaultPlan {
         hasHitProcess = false;
     }
 
-    /** @return whether an operation has failed since the member's last start began. */
+    /** Returns true if an error was injected since the member last began to start. */
     boolean hasHitProcess() {
         return hasHitProcess;
     }
 
-    /** @return whether an operation has ever failed. */
+    /** Returns true if an error was ever injected for this member. */
     boolean hasHitDisk() {
         return hasHitDisk;
     }
 
-    /** @return whether a process that met these errors may end with this failure: a reported error, and not a bug. */
+    /** Returns true if injected errors explain this failure: the process hit one, and the root cause is one of Cairn's own exception types. */
     boolean explains(final Throwable failure) {
         Throwable root = failure;
         while (root.getCause() != null) {

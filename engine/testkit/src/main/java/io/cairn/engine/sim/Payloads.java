@@ -6,11 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
 
-/**
- * Bytes of commands and answers, copied and shown.
- */
+/** Builds, copies and formats the bytes of simulated commands and replies. */
 final class Payloads {
-    /** The version of a row without a value. */
+    /** The version number that stands for an absent row. */
     static final int ABSENT = 0;
     private static final int SHOWN_MAX = 60;
 
@@ -25,7 +23,7 @@ final class Payloads {
         return bytes;
     }
 
-    /** A value that names its version, and continues with repeated text or with random bytes. */
+    /** Returns a deterministic value that starts with its version and row number, followed by repeated text or by random bytes. */
     static byte[] value(final int row, final int version, final int length, final boolean isCompressible) {
         final byte[] name = Rows.bytes(version + ":" + row + ";");
         final byte[] value = new byte[length];
@@ -38,12 +36,12 @@ final class Payloads {
         return value;
     }
 
-    /** @param value from {@link #value}, or null for {@link #ABSENT}. */
+    /** Returns the version of a value built by {@link #value}, or {@link #ABSENT} for null. */
     static int versionOf(final byte[] value) {
         return value == null ? ABSENT : Integer.parseInt(Rows.text(value).split(":", 2)[0]);
     }
 
-    /** As text where it is that, else in hexadecimal. */
+    /** Formats the first bytes for a message: as text if all are printable, otherwise in hexadecimal. */
     static String text(final byte[] bytes) {
         if (bytes == null) {
             return "no command";

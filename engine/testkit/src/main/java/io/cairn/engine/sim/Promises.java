@@ -7,9 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What members say to each other, held against what they said before, over all of their lives: one leader per term (election safety), one vote per
- * term and directory, no term below one that was spoken of before (dissertation, figure 3.1: both are stable before they are spoken). Owner: one
- * thread.
+ * Checks each Raft message against the sender's earlier messages, also across restarts. Each term has at most one leader (election safety), each data
+ * directory votes at most once per term, and a member's term never decreases. This tests that the term and vote are persisted before they are sent
+ * (Ongaro's dissertation, figure 3.1). Single-threaded.
  */
 final class Promises {
     private static final long NONE = -1;
@@ -31,7 +31,7 @@ final class Promises {
         switch (message.type) {
             case Message.APPEND_RESPONSE -> spoken(message);
             case Message.VOTE -> {
-                // Its own vote may not be stored yet: that binds whoever leads.
+                // A candidate may request votes before its own vote is persisted, so that vote is recorded only once it leads.
                 final Spoken spoken = notForgotten(message);
                 expect(spoken.votes.get(message.term), message.from, message, "voted for another one in that term");
             }
@@ -44,14 +44,14 @@ final class Promises {
             case Message.APPEND -> {
                 final Spoken spoken = spoken(message);
                 expect(spoken.votes.putIfAbsent(message.term, message.from), message.from, message, "leads, and voted for another one in that term");
-                // One that repairs what it holds before it leads is taken for the leader by nobody yet.
+                // An elected member that is still repairing its log is not yet recognized as the leader.
                 if (!message.isRepairingLeader) {
                     expect(leaders.putIfAbsent(message.term, message.from), message.from, message, "leads a term that another one led");
                     newestTerm = Math.max(newestTerm, message.term);
                 }
             }
             default -> {
-                // Binds nobody.
+                // Other messages imply nothing about the sender's persisted term or vote.
             }
         }
     }
@@ -76,17 +76,17 @@ final class Promises {
         }
     }
 
-    /** @return the newest term that had a leader. */
+    /** Returns the highest term that has had a leader. */
     long newestTerm() {
         return newestTerm;
     }
 
-    /** @return who led a term; below zero where nobody did. */
+    /** Returns the id of the term's leader, or -1 if the term had none. */
     int leader(final long term) {
         return (int)leaders.get(term);
     }
 
-    /** @return terms that had a leader. */
+    /** Returns the number of terms that have had a leader. */
     long termCount() {
         return leaders.size();
     }

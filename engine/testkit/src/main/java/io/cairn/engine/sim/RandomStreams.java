@@ -3,9 +3,8 @@ package io.cairn.engine.sim;
 import java.util.SplittableRandom;
 
 /**
- * The random choices of a simulation. Each scheduled fault has a number and a stream of its own, so that leaving one out does not change the others.
- *
- * <p>Owner: one thread.
+ * The random number streams of a simulation. Each scheduled fault has its own number and stream, so skipping one fault does not change the others.
+ * Single-threaded.
  */
 final class RandomStreams {
     private final long seed;
@@ -21,16 +20,12 @@ final class RandomStreams {
         current = main;
     }
 
-    /** The stream of the scheduled fault that is being injected, otherwise the main one. */
+    /** Returns the stream of the scheduled fault being injected, or the main stream between faults. */
     SplittableRandom current() {
         return current;
     }
 
-    /**
-     * Switches to the stream of the next scheduled fault.
-     *
-     * @return false if the reduction leaves that fault out.
-     */
+    /** Switches to the stream of the next scheduled fault. Returns false if the {@link Reduction} skips that fault. */
     boolean beginFault(final long nowNs) {
         scheduledCount++;
         current = new SplittableRandom(seed * 1_000_003 + scheduledCount);

@@ -9,7 +9,8 @@ import io.cairn.fsm.StateMachineContext;
 import org.agrona.DirectBuffer;
 
 /**
- * A user's machine in a simulated member, watched: whatever it is given and answers goes into the history of all members. Owner: one thread.
+ * Wraps a user's state machine in a simulated member, and records every applied entry and reply in the shared {@link AppliedHistory}.
+ * Single-threaded.
  */
 final class RecordingMachine implements StateMachine {
     private final int member;
@@ -24,7 +25,7 @@ final class RecordingMachine implements StateMachine {
         this.history = history;
     }
 
-    /** @return last entry that it was given; negative where none was since it was made or restored. */
+    /** Returns the index of the last entry applied by this instance, or -1 if it has applied none. */
     long lastIndex() {
         return lastIndex;
     }

@@ -11,31 +11,32 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What is left of the faults that a seed gives: kinds, a stretch of time, single events of the schedule, clients. Nothing of it changes what the seed
- * gives for the rest, so that a failure can be looked for with less and less around it.
+ * Removes faults and clients from a seed's run, to shrink a failure to a minimal case. The remaining faults are drawn exactly as before.
  *
- * @param without kinds that do not happen, by the names of {@link #kinds()}.
- * @param skipped numbers of scheduled events that do not happen, in the order in which they are due.
- * @param fromNs  nothing happens before.
- * @param untilNs everything heals then.
- * @param clients most clients at work.
- * @param windows whether disks follow the file rules of Windows, which is the one thing that is added.
+ * @param without the kinds of fault to disable, named as in {@link #kinds()}.
+ * @param skipped the scheduled faults to skip, numbered in the order in which they fall due.
+ * @param fromNs the time before which no faults are injected.
+ * @param untilNs the time at which all faults are healed.
+ * @param clients the maximum number of clients.
+ * @param windows whether disks follow the file rules of Windows. This is the only option that adds behaviour.
  */
 record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long untilNs, int clients, boolean windows) {
-    /** Everything that the seed gives. */
+    /** Keeps all faults and clients of the seed. */
     static final Reduction NONE = new Reduction(Set.of(), Set.of(), 0, Long.MAX_VALUE, Integer.MAX_VALUE, false);
 
     private static final double NS_PER_SECOND = 1e9;
-    /** What a cluster is rather than what befalls it. */
+    /** The components of a {@link FaultMix} that describe the cluster's shape. They are not faults, so they cannot be disabled. */
     private static final Set<String> SHAPE = Set.of(
         "members", "clients", "durability", "delayMaxNs", "latencyNs", "snapshotEntries", "timeoutMinMs", "timeoutMaxMs", "spares",
         "trailingEntries", "sessionTimeoutMs", "weak", "isChanging", "restartMaxNs", "messageBytesMax", "recordMax", "ringSize", "slowAgent",
         "valueLength", "isWindows");
 
-    /** Without the {@link Variant}: a cluster with fixed settings. Recorded seeds use it, so that they keep their meaning. */
+    /**
+     * Disables every {@link Variant}, leaving a cluster with fixed settings. Recorded seeds use this so that new variants do not change their runs.
+     */
     static final Reduction BASIC = NONE.withoutKinds(kindsOf(Variant.class));
 
-    /** @return names of all kinds of faults that a mix can have. */
+    /** Returns the names of all kinds of fault that can be disabled. */
     static Set<String> kinds() {
         return kindsOf(FaultMix.class);
     }
@@ -56,13 +57,13 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         }
     }
 
-    /** {@code diskFaultMeanNs} is of the kind {@code disk-fault}. */
+    /** Derives a fault kind's name from a record component; for example, {@code diskFaultMeanNs} becomes {@code disk-fault}. */
     private static String kind(final String component) {
         final String name = component.replaceFirst("(MeanNs|Share)$", "").replaceFirst("^is(?=[A-Z])", "");
         return name.replaceAll("(?<=[a-z])(?=[A-Z])", "-").toLowerCase(Locale.ROOT);
     }
 
-    /** @return what is left of a mix. */
+    /** Returns a copy of the mix with this reduction applied. */
     FaultMix of(final FaultMix mix) {
         return this == NONE ? mix : (FaultMix)reduced(mix);
     }
@@ -106,7 +107,7 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         return value instanceof Integer ? (Object)0 : (Object)false;
     }
 
-    /** @return true when a scheduled event happens. */
+    /** Returns true if the scheduled fault with this number should be injected. */
     boolean keeps(final int number, final long nowNs) {
         return nowNs >= fromNs && !skipped.contains(number);
     }
@@ -131,7 +132,7 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         return new Reduction(without, skipped, fromNs, untilNs, clients, value);
     }
 
-    /** @return the options of the command line that say it, each with a blank before it. */
+    /** Returns the command-line options for this reduction, each preceded by a space. */
     String options() {
         final StringBuilder text = new StringBuilder(windows ? " --windows" : "");
         if (!without.isEmpty()) {
@@ -180,9 +181,9 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     /**
-     * @param names of kinds, with commas between them.
-     * @return the kinds.
-     * @throws IllegalArgumentException when one is none.
+     * Parses a comma-separated list of fault kinds.
+     *
+     * @throws IllegalArgumentException if a name is unknown.
      */
     static Set<String> parseKinds(final String names) {
         final Set<String> kinds = new TreeSet<>();
@@ -196,9 +197,9 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     /**
-     * @param text such as {@code 3,5-9}.
-     * @return the numbers.
-     * @throws NumberFormatException when it is something else.
+     * Parses a list of numbers and ranges, such as {@code 3,5-9}.
+     *
+     * @throws NumberFormatException if the text is malformed.
      */
     static Set<Integer> parseNumbers(final String text) {
         final Set<Integer> numbers = new TreeSet<>();
@@ -214,9 +215,9 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     /**
-     * @param text such as {@code 3.2s} or {@code 150ms}.
-     * @return the same in ns.
-     * @throws NumberFormatException when it is something else.
+     * Parses a duration such as {@code 3.2s} or {@code 150ms} into nanoseconds.
+     *
+     * @throws NumberFormatException if the text is malformed.
      */
     static long parseNs(final String text) {
         if (text.endsWith("ms")) {

@@ -13,21 +13,19 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/**
- * The key-value state as a sorted map, including keys that have expired but are not yet removed. Owner: one thread.
- */
+/** A copy of the key-value state as sorted maps, including keys that have expired but are not yet removed. Single-threaded. */
 final class Rows {
-    /** The only table that the workload creates. */
+    /** The name of the only additional table that the workload creates. */
     static final String TABLE_NAME = "side";
     static final long NEVER = Long.MAX_VALUE;
 
     private final TreeMap<Integer, TreeMap<String, Value>> tables = new TreeMap<>();
 
-    /** A value, and the log time at which it expires. */
+    /** A value with the log time at which it expires. */
     record Value(String text, long expiryMs) {
     }
 
-    /** @return the state as of the last entry that the engine applied. */
+    /** Copies the engine's state as of its last applied entry. */
     static Rows of(final StorageEngine engine) {
         final Rows rows = new Rows();
         try (ReadView view = EngineAccess.view(engine)) {
@@ -50,7 +48,7 @@ final class Rows {
         }
     }
 
-    /** One character per byte, so that strings sort as keys do. */
+    /** Decodes one character per byte, so that the strings sort in the same order as the keys. */
     static String text(final byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
@@ -59,7 +57,7 @@ final class Rows {
         return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /** @return the rows of a table, or null. */
+    /** Returns the rows of a table, or null if the table does not exist. */
     TreeMap<String, Value> table(final int tableId) {
         return tables.get(tableId);
     }
@@ -76,13 +74,13 @@ final class Rows {
         return tables.values().stream().flatMap(table -> table.values().stream()).anyMatch(value -> value.expiryMs() != NEVER);
     }
 
-    /** Removes the keys with a time to live. @return this. */
+    /** Removes all keys that have a time to live, and returns this object. */
     Rows withoutExpiring() {
         tables.values().forEach(table -> table.values().removeIf(value -> value.expiryMs() != NEVER));
         return this;
     }
 
-    /** @return the first difference, or null if there is none. */
+    /** Describes the first difference from the expected state, or returns null if the states are equal. */
     String differenceFrom(final Rows expected) {
         if (!tables.keySet().equals(expected.tables.keySet())) {
             return "the tables are " + tables.keySet() + ", expected " + expected.tables.keySet();

@@ -8,8 +8,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Looks for the least that still breaks the same invariant: first without kinds of faults, then with fewer clients, then within a shorter time, then
- * without single events (delta debugging: many at once first, halves of them where that does not do). Owner: one thread.
+ * Shrinks a failing run to a minimal one that violates the same invariant. It removes kinds of fault, then clients, then time, then individual
+ * faults. It uses delta debugging: remove many items at once, and try each half if the failure disappears. Single-threaded.
  */
 final class Shrinker {
     private static final long MS = 1_000_000L;
@@ -23,20 +23,20 @@ final class Shrinker {
     private int runCount;
 
     /**
-     * What came of one run.
+     * The result of one simulation run.
      *
-     * @param failure what did not hold, null when all did.
-     * @param atNs    time of the simulation at its end.
-     * @param events  scheduled events that came due.
-     * @param clients at work.
+     * @param failure the failure message; null if the run passed.
+     * @param atNs the simulated time at which the run ended.
+     * @param events the number of scheduled faults that fell due.
+     * @param clients the number of clients in the run.
      */
     record Outcome(String failure, long atNs, int events, int clients) {
     }
 
     /**
-     * @param runs     runs the seed with what is left.
-     * @param clock    ns.
-     * @param budgetNs no further run is begun after.
+     * @param runs runs the failing seed with a given reduction.
+     * @param clock the real time in nanoseconds.
+     * @param budgetNs the time after which no further run is started.
      */
     Shrinker(final Function<Reduction, Outcome> runs, final LongSupplier clock, final long budgetNs) {
         this.runs = runs;
@@ -45,8 +45,8 @@ final class Shrinker {
     }
 
     /**
-     * @param from what failed.
-     * @return the least that fails in the same way; {@code from} itself where nothing less does, or where it does not fail.
+     * Returns the smallest reduction found that fails in the same way. Returns {@code from} itself if no smaller one fails, or if {@code from} does
+     * not fail.
      */
     Reduction shrink(final Reduction from) {
         least = from;
@@ -64,12 +64,11 @@ final class Shrinker {
         return least;
     }
 
-    /** @return what did not hold with the least that was found; null when all did. */
+    /** Returns the failure message of the smallest failing run, or null if the original run passed. */
     String failure() {
         return failure == null ? null : failure.failure;
     }
 
-    /** @return runs that it took. */
     int runCount() {
         return runCount;
     }
@@ -87,7 +86,7 @@ final class Shrinker {
         return clock.getAsLong() - deadlineNs >= 0;
     }
 
-    /** The beginning of what is said names the invariant; what follows differs from run to run. */
+    /** Extracts the start of a failure message, which identifies the invariant. The rest of the message varies between runs. */
     static String invariant(final String failure) {
         final String plain = failure.replaceAll("seed -?\\d+, step \\d+, at \\d+ ms: ", "").replaceAll("\\d+", "#");
         return plain.substring(0, Math.min(KEY_LENGTH, plain.length()));
@@ -149,7 +148,7 @@ final class Shrinker {
         });
     }
 
-    /** All at once, else the one half and the other, and so on down to single ones. */
+    /** Tries to remove all parts at once. If that loses the failure, recurses into each half, down to single parts. */
     private <T> void reduce(final List<T> parts, final Function<List<T>, Boolean> isRemoved) {
         if (parts.isEmpty() || isOver() || isRemoved.apply(parts) || parts.size() == 1) {
             return;

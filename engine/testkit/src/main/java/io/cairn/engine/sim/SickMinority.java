@@ -17,16 +17,16 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Checks liveness on a healed cluster: the disks of a minority hang or have no room for snapshots, mostly the leader's among them, and stay so.
- * Writes must go on, and a watch must deliver them. The watch stays with its member until that reports that it is not ready. Owner: one thread.
+ * Checks liveness while the disks of a minority, usually including the leader, keep hanging or have no room for snapshots. Writes must continue, and
+ * a watch must deliver them. The watch moves to another member only when its own reports that it is not ready. Single-threaded.
  */
 final class SickMinority {
-    /** A member that has recovered lately is passed over as leader for twenty election timeouts. */
+    /** The longest allowed stall. It is generous because a recently recovered member is avoided as leader for twenty election timeouts. */
     private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
-    /** After a gap this long, the check looks whether the healthy members are still a majority. */
+    /** After a stall this long, the check verifies that the healthy members still form a majority. */
     private static final long SUSPICIOUS_GAP_NS = 1_000 * Timeline.MS;
     private static final long FOREVER_NS = Long.MAX_VALUE / 4;
-    /** The check ends after so many writes, which use up the prepared segments of a log, or with the first one after this time. */
+    /** The check ends after this many writes, enough to use up the log's preallocated segments, or at the first write after {@code DURATION_NS}. */
     private static final int WRITES = 160;
     private static final long DURATION_NS = 2_000 * Timeline.MS;
     private static final int WINDOW = 8;
@@ -62,7 +62,7 @@ final class SickMinority {
         coverage = shared.coverage();
     }
 
-    /** @return false if the cluster has no member to spare. Otherwise it has to settle again afterwards. */
+    /** Runs the check. Returns false if no member can be spared; otherwise the caller must let the cluster converge again. */
     boolean check() {
         final SimulatedMember leader = members.get(cluster.leader());
         final Membership membership = membershipOf(leader);
@@ -103,7 +103,7 @@ final class SickMinority {
         }
     }
 
-    /** @return false if a pending change of members has ended the healthy majority. */
+    /** Writes and watches until the check ends. Returns false if a pending membership change has removed the healthy majority. */
     private boolean run() {
         final long endNs = timeline.nowNs() + DURATION_NS;
         writtenNs = timeline.nowNs();
@@ -131,7 +131,10 @@ final class SickMinority {
         return true;
     }
 
-    /** Without a timeout: repeated writes could pile up faster than a member with a tiny cache applies them. */
+    /**
+     * Keeps a window of puts in flight to the leader. They never time out, because retries could pile up faster than a member with a tiny cache
+     * applies them.
+     */
     private void write() {
         if (writer != null && (writeMember.engine() != writeEngine || !writeEngine.isLeader())) {
             closeWriter();
@@ -170,7 +173,7 @@ final class SickMinority {
         final long before = watchedIndex;
         try {
             if (watch.poll((index, term, timestampMs, command, offset, length) -> { }, WRITES) == ChangeStream.COMPACTED) {
-                // A watcher would load the state now.
+                // A real watcher would reload the state here, so skip ahead to the applied index.
                 watchedIndex = Math.max(watchedIndex, watchEngine.appliedIndex());
                 watchOn(watchMember);
             }
@@ -223,7 +226,7 @@ final class SickMinority {
         return EngineAccess.control(member.engine()).status().configuration().membership();
     }
 
-    /** A member with a damaged disk may stop at any time, so it is not healthy either. */
+    /** Returns true if the healthy members form a quorum. A member with a damaged disk counts as unhealthy, because it may stop at any time. */
     private boolean hasHealthyMajority(final Membership membership, final long unhealthy) {
         long healthy = 0;
         for (final SimulatedMember member : members) {

@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Runs many seeds, or one: {@code --seed N}, {@code --seeds A..B}, {@code --minutes M} (from the first seed on, until the time is over),
- * {@code --trace} (prints the trace hash of each). Exit code 0 when every invariant held in all of them. With {@code --defects} it puts one
- * {@link Defect} after the other into the product (or, with {@code --defect PATTERN}, those whose names match), and the exit code is 0 when each was
- * caught, {@code --within} so many seeds where fewer are to be tried than each may take.
+ * A command-line runner for the simulator. It accepts {@code --seed N}, {@code --seeds A..B}, {@code --minutes M} (a time limit) and {@code --trace}
+ * (prints each run's trace hash). The exit code is 0 if every invariant held in every run.
+ *
+ * <p>With {@code --defects} it injects each {@link Defect} into the product in turn, and {@code --defect PATTERN} selects defects by name. The exit
+ * code is then 0 if every defect was caught. {@code --within N} limits the number of seeds tried for each defect.
  */
 public final class Simulate {
     private static final long NS_PER_MINUTE = 60_000_000_000L;
@@ -32,21 +33,12 @@ public final class Simulate {
     private Simulate() {
     }
 
-    /**
-     * Run them.
-     *
-     * @param args see above.
-     */
+    /** Runs the simulator with the options described in the class comment, and exits the process. */
     public static void main(final String[] args) {
         System.exit(execute(args) ? 0 : 1);
     }
 
-    /**
-     * The same without the end of the process.
-     *
-     * @param args see above.
-     * @return true when each did what it must.
-     */
+    /** Runs the simulator like {@link #main}, but returns instead of exiting. Returns true if all seeds passed, or if all defects were caught. */
     static boolean execute(final String[] args) {
         final Simulate command = new Simulate();
         if (!command.parse(args)) {
@@ -57,17 +49,12 @@ public final class Simulate {
         return command.isHunting ? command.hunt() : command.run();
     }
 
-    /**
-     * Run one seed.
-     *
-     * @param seed of the run.
-     * @return null, or what did not hold.
-     */
+    /** Runs one seed. Returns the failure message, or null if every invariant held. */
     public static String failure(final long seed) {
         return failure(seed, Set.of());
     }
 
-    /** As {@link #failure(long)}, without some kinds of faults. */
+    /** Runs one seed like {@link #failure(long)}, with the given kinds of fault disabled. */
     static String failure(final long seed, final Set<String> without) {
         try {
             new Simulation(seed, Reduction.NONE.withoutKinds(without)).run();

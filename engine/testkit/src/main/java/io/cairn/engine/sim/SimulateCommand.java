@@ -18,9 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 
-/**
- * {@code cairn-bench simulate}: whole clusters under every fault, from one seed each.
- */
+/** Implements {@code cairn-bench simulate}, which runs simulated clusters under faults, one run for each seed. */
 @Command(
     name = "simulate",
     description = {
@@ -156,12 +154,12 @@ public final class SimulateCommand implements Callable<Integer> {
         return failure == null ? 0 : 1;
     }
 
-    /** @return the command line that does the same again. */
+    /** Returns the command line that reproduces a run. */
     static String replay(final long seed, final Reduction reduction) {
         return "bench/bin/cairn-bench simulate --seed " + seed + reduction.options();
     }
 
-    /** @return what comes of it. */
+    /** Runs a simulation and returns its result for the {@link Shrinker}. */
     static Shrinker.Outcome outcome(final Simulation simulation) {
         String failure = null;
         try {

@@ -18,8 +18,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * One client with one operation under way: looks for the leader, opens or resumes its session, asks, asks again with the same serial when the answer
- * was lost, and tells its workload what it was told. Owner: one thread.
+ * A client with at most one operation in flight. It finds the leader, opens or resumes its session, and retries with the same sequence number if a
+ * reply is lost. It reports each outcome to its workload. Single-threaded.
  */
 final class SimulatedClient implements ReplyHandler {
     private static final long ANSWER_MAX_NS = 1_000_000_000L;
@@ -37,7 +37,10 @@ final class SimulatedClient implements ReplyHandler {
     private long patienceNs;
     private final ExpandableArrayBuffer command = new ExpandableArrayBuffer(256);
     private final ExpandableArrayBuffer query = new ExpandableArrayBuffer(64);
-    /** A client that looks for a leader changes members thousands of times a second, and each new link would allocate a reply ring. */
+    /**
+     * Caches idle connections. A client looking for the leader switches members thousands of times a second, and each new connection would allocate a
+     * reply ring.
+     */
     private final Map<StorageEngine, EmbeddedClient> idleLinks = new IdentityHashMap<>();
 
     private StorageEngine engine;
@@ -46,7 +49,7 @@ final class SimulatedClient implements ReplyHandler {
     private long awaited = NONE;
     private long sinceNs;
     private boolean isOpening;
-    /** A read that was sent right behind a write, without waiting for its answer. */
+    /** The correlation id of a read that was pipelined after a write, or {@code NONE}. */
     private long readBack = NONE;
 
     private boolean isBusy;
@@ -57,7 +60,7 @@ final class SimulatedClient implements ReplyHandler {
     private long acknowledgedCount;
     private boolean isStopped;
     private SessionIdentity session;
-    /** It goes on in its session after a restore without opening it again, as a client does that does not notice the restore. */
+    /** If true, the client keeps using its old session after a restore from backup, like a client that has not noticed the restore. */
     private boolean keepsOldSession;
 
     SimulatedClient(
@@ -78,12 +81,12 @@ final class SimulatedClient implements ReplyHandler {
         patienceNs = (long)(ANSWER_MAX_NS * Math.exp(-4.6 * random.nextDouble()));
     }
 
-    /** Operations that were answered. */
+    /** Returns the number of operations that received a reply. */
     long acknowledgedCount() {
         return acknowledgedCount;
     }
 
-    /** Begin no further operation. */
+    /** Stops the client from starting new operations. */
     void stop() {
         isStopped = true;
     }
@@ -92,13 +95,13 @@ final class SimulatedClient implements ReplyHandler {
         isStopped = false;
     }
 
-    /** The cluster was replaced by a restored one. */
+    /** Notifies the client that the cluster was replaced by one restored from backup. */
     void onRestored() {
         keepsOldSession = sessionId != 0 && random.nextInt(4) > 0;
         workload.onRestored();
     }
 
-    /** From now on wait for an answer for as long as one may take. */
+    /** Raises the client's reply timeout to the maximum. */
     void bePatient() {
         patienceNs = Math.max(patienceNs, ANSWER_MAX_NS);
     }
@@ -107,7 +110,7 @@ final class SimulatedClient implements ReplyHandler {
         return !isBusy;
     }
 
-    /** The engine that it talks to is no more. */
+    /** Drops the client's connections to an engine that has stopped. */
     void onEngineGone(final StorageEngine gone) {
         idleLinks.remove(gone);
         if (engine == gone) {
@@ -133,7 +136,7 @@ final class SimulatedClient implements ReplyHandler {
         forget();
     }
 
-    /** The client's process dies: its operation is never answered, its session is never closed. */
+    /** Simulates a crash of the client. Its pending operation gets no reply, and its session is never closed. */
     void crash() {
         coverage.add(Coverage.Event.CLIENT_CRASH);
         disconnect();
@@ -155,12 +158,12 @@ final class SimulatedClient implements ReplyHandler {
         serial = 0;
     }
 
-    /** @return the engine that it is linked to, which each of its calls drives; null where there is none. */
+    /** Returns the engine that the client is connected to, or null. Each call of the client also runs that engine's agents. */
     StorageEngine linkedTo() {
         return link == null ? null : engine;
     }
 
-    /** One step: connect, ask, or look for an answer. */
+    /** Performs one step: connects, sends a request, or polls for a reply. */
     void step(final Supplier<List<StorageEngine>> engines) {
         if (link == null) {
             if (!isStopped || isBusy) {
@@ -185,7 +188,7 @@ final class SimulatedClient implements ReplyHandler {
         }
         StorageEngine chosen = engines.get(random.nextInt(engines.size()));
         if (random.nextInt(100) >= strayPercent) {
-            // There may be more than one that takes itself for the leader.
+            // Several members may believe that they are the leader, so pick one of them at random.
             int leaders = 0;
             for (final StorageEngine one : engines) {
                 if (one.isLeader() && random.nextInt(++leaders) == 0) {
@@ -259,7 +262,7 @@ final class SimulatedClient implements ReplyHandler {
             status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
             disconnect();
         } else if (status == ReplyStatus.UNSUPPORTED) {
-            // The leader has not heard every member's feature level, and one of them may be gone for good.
+            // Give up the operation: the leader does not know every member's feature level, and a missing member may never return.
             crash();
         } else if (isOpening) {
             onOpened(status, buffer, offset);
@@ -282,7 +285,7 @@ final class SimulatedClient implements ReplyHandler {
             throw new AssertionError("client " + id + " was refused a session: " + ReplyStatus.name(status));
         }
         final long lastSerial = buffer.getLong(offset + Long.BYTES);
-        // A session of the same name may have been opened anew after an expiry, and the answer to that been lost.
+        // Compare session ids too: the old session may have expired and been reopened under the same name, with that reply lost.
         final boolean isResumed = status == ApplyStatus.SESSION_RESUMED && (sessionId == 0 || buffer.getLong(offset) == sessionId);
         sessionId = buffer.getLong(offset);
         if (serial != 0) {
@@ -290,7 +293,7 @@ final class SimulatedClient implements ReplyHandler {
                 throw new AssertionError("client " + id + " is at serial " + serial + ", its session at " + lastSerial);
             }
             if (!isResumed) {
-                // The session that it was asked in has expired, or was never there.
+                // The session in which the pending command was sent has expired, or never existed.
                 if (isSent && serial > 1) {
                     coverage.add(Coverage.Event.SESSION_EXPIRED);
                 }

@@ -9,12 +9,11 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * The members of one cluster with their network and clients, run one step at a time. A restore replaces the cluster and keeps the clients.
- *
- * <p>Owner: one thread.
+ * One cluster with its members, network and clients, executed one step at a time. A restore from backup replaces the cluster but keeps the clients.
+ * Single-threaded.
  */
 final class SimulatedCluster implements FaultInjector.Host {
-    /** What all clusters of one simulation share. The lists are filled by the cluster. */
+    /** The state that all clusters of one simulation share. The cluster's constructor fills the lists of members and clients. */
     record Shared(
         Timeline timeline, RandomStreams random, Coverage coverage, MachineUnderTest machine, FeatureScenario features,
         List<SimulatedMember> members, List<SimulatedClient> clients) {
@@ -166,7 +165,7 @@ final class SimulatedCluster implements FaultInjector.Host {
     private void stepClient(final SimulatedClient client) {
         final int driven = memberOf(client.linkedTo());
         if (driven >= 0 && !members.get(driven).isAwake()) {
-            // Its calls would drive a member of which nothing runs.
+            // Skip the client, because its calls would run the agents of a paused member.
             return;
         }
         final long before = client.acknowledgedCount();
@@ -210,7 +209,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         return -1;
     }
 
-    /** Allows damage to disks once every founding member knows the cluster: a disk that is lost before that needs an operator. */
+    /** Enables disk damage once every initial member has finished bootstrap. Losing a disk before that would require an operator. */
     void checkBootstrap() {
         if (isFounded) {
             return;
@@ -226,7 +225,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         }
     }
 
-    /** One that leads, as far as it knows; any where none does. */
+    /** Returns the id of a member that believes it is the leader, or of a random member if none does. */
     int leader() {
         final int first = random.current().nextInt(members.size());
         for (int i = 0; i < members.size(); i++) {
@@ -253,7 +252,7 @@ final class SimulatedCluster implements FaultInjector.Host {
             restartNs[id] = timeline.nowNs();
         }
         members.forEach(this::upgrade);
-        // After unclean stops under the other levels, an election may need an answer from every voter.
+        // Only under group durability: with os or interval, an election after unclean stops may need a reply from every voter.
         if (mix.isQuorumAlone() && "group".equals(mix.durability()) && isFounded && mix.members() > 1) {
             coverage.add(Coverage.Event.QUORUM_ALONE_HEALED);
             for (int left = (mix.members() - 1) / 2; left > 0; left--) {
@@ -262,14 +261,14 @@ final class SimulatedCluster implements FaultInjector.Host {
         }
     }
 
-    /** Closes a member cleanly. It starts again by itself. */
+    /** Shuts a member down cleanly. The simulation restarts it after a random delay. */
     void restart(final SimulatedMember member) {
         final StorageEngine engine = member.engine();
         timeline.runBlocking(member::close);
         onGone(member.id(), engine, "is closed");
     }
 
-    /** Restarts a member with the new version of the machine, unless it has that already. */
+    /** Restarts a member with the new version of the state machine, unless it already runs that version. */
     void upgrade(final SimulatedMember member) {
         if (machine.runsOldCode(member.id())) {
             machine.installNewCode(member.id());
@@ -294,7 +293,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         return restartNs[id] == Long.MAX_VALUE;
     }
 
-    /** Compares what the member has committed with what the others have. */
+    /** Checks the member's newly committed commands against those that other members have committed. */
     void follow(final SimulatedMember member) {
         member.follow(committed);
     }

@@ -26,7 +26,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * One member: the production engine over a simulated disk, its clocks, and what may befall it. Owner: one thread.
+ * One simulated member: the production engine on a simulated disk with simulated clocks, and the faults that can be injected into it.
+ * Single-threaded.
  */
 final class SimulatedMember {
     private static final Path DATA = Path.of("/data");
@@ -66,13 +67,13 @@ final class SimulatedMember {
     private boolean isRecovered;
     private boolean mayForget;
     private final int followMask;
-    /** Nothing befell this disk but one bit in its log, so what was promised can be told. */
+    /** True while the disk's only damage is at most one flipped bit in the log, so that the loss of acknowledged entries must be detectable. */
     private boolean isProvable = true;
-    /** Of its log when it last ended. */
+    /** The first index of the member's log when it last stopped. */
     private long firstIndex = 1;
-    /** Read errors that outlast the retries count as damage, so a snapshot of an intact disk may have been set aside. */
+    /** True if a snapshot was ever quarantined. This can happen on an intact disk, because read errors that outlast the retries count as damage. */
     private boolean hasSetAside;
-    /** Below feature level 2 a member notices lost pages only if the machine has rebooted. */
+    /** True if the member last ran at feature level 2 or higher. Below that, it detects lost unsynced writes only after a reboot. */
     private boolean verifiesLog;
     private int bitsFlipped;
     private int diskCount;
@@ -118,7 +119,7 @@ final class SimulatedMember {
         return clocks;
     }
 
-    /** See {@link MemberClocks#setBack}. */
+    /** Undoes wall-clock changes that the member has not persisted; see {@link MemberClocks#setBack}. */
     boolean setClockBack(final long logTimeMs) {
         return clocks.setBack(new ClockFile(disk, DATA), logTimeMs);
     }
@@ -135,17 +136,17 @@ final class SimulatedMember {
         return errors;
     }
 
-    /** @return whether its last death made it forget what it had acknowledged, as its level of durability allows. */
+    /** Returns true if the member's last crash may have lost acknowledged entries, which the os and interval durability levels allow. */
     boolean mayForget() {
         return mayForget;
     }
 
-    /** @return whether its disk is one of those that may be damaged. */
+    /** Returns true if this member is in the minority whose disks may be damaged. */
     boolean isWeak() {
         return mix.isWeak(id);
     }
 
-    /** Reads the counters of an engine that is about to end. */
+    /** Saves the counters and log state of an engine that is about to stop. */
     private void readCounters() {
         if (engine != null) {
             wasRebuilding = false;
@@ -159,7 +160,7 @@ final class SimulatedMember {
         }
     }
 
-    /** Bits flip on its disk while it runs. @return false where its disk is none of those. */
+    /** Flips bits on the disk of the running member. Returns false if this disk must not be damaged. */
     boolean rot(final SplittableRandom chances) {
         if (!mayBeDamaged || !"group".equals(mix.durability())) {
             return false;
@@ -171,7 +172,7 @@ final class SimulatedMember {
         return true;
     }
 
-    /** Pages in its snapshots are damaged while it runs. @return false where that may not happen to it. */
+    /** Damages snapshot pages of the running member. Returns false if that is not allowed for this member, or if it has no stored pages. */
     boolean damagePages(final SplittableRandom chances, final boolean isUnreadable) {
         if (!mayBeDamaged || !"group".equals(mix.durability()) || mix.cachePagesOf(id) == 0 ||
             !new PageDamage(disk, SNAPSHOTS, chances, coverage).befall(isUnreadable)) {
@@ -188,7 +189,7 @@ final class SimulatedMember {
         coverage.add(Coverage.Event.DAMAGE_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
     }
 
-    /** Throws unless its disk was damaged or could not be read. The member rebuilds its state now. */
+    /** Rethrows the exception unless injected damage or read errors explain it. In that case the member is now rebuilding its state. */
     void expect(final DamagedPageException failure) {
         if (!isDamaged && !errors.hasHitProcess()) {
             throw failure;
@@ -199,7 +200,10 @@ final class SimulatedMember {
         return id;
     }
 
-    /** From now on its disk may be damaged, where it is one of the weak: a cluster exists that takes it back. */
+    /**
+     * Allows or forbids damage to this member's disk, if it is in the minority that may be damaged. Allow it only once a cluster exists from which
+     * the member can recover.
+     */
     void mayBeDamaged(final boolean value) {
         mayBeDamaged = value && mix.isWeak(id);
     }
@@ -212,7 +216,7 @@ final class SimulatedMember {
         return engine != null;
     }
 
-    /** @return whether checkers can read its state now. */
+    /** Returns true if checkers can read the member's state: it is running and is not rebuilding that state. */
     boolean hasState() {
         return engine != null && engine.isServing() && !EngineAccess.isRebuilding(engine);
     }
@@ -221,7 +225,7 @@ final class SimulatedMember {
         return engine != null && clock.getAsLong() >= wakeNs;
     }
 
-    /** Nothing of it runs until then, while its clocks go on. */
+    /** Pauses the member's process until the given time. Its clocks keep running. */
     void pauseUntil(final long untilNs) {
         wakeNs = Math.max(wakeNs, untilNs);
         coverage.add(Coverage.Event.PAUSE);
@@ -231,24 +235,27 @@ final class SimulatedMember {
         wakeNs = 0;
     }
 
-    /** @return true at a step in which whoever reads its change stream looks at it. */
+    /** Returns true if the member's change stream should be polled at this step. */
     boolean isRead(final long step) {
         return (step & followMask) == 0;
     }
 
-    /** @return true where nothing befell its disk but one bit of its log: all that it acknowledged is there, or known to be missing. */
+    /**
+     * Returns true if the disk's only damage is at most one flipped bit in the log. Every acknowledged entry must then be present or reported as
+     * lost.
+     */
     boolean isProvable() {
         return isProvable;
     }
 
-    /** @return number of its disk, which grows where it gets another one. */
+    /** Returns how many times the member's disk has been replaced. */
     int diskCount() {
         return diskCount;
     }
 
-    /** What befell the disk while the member was down. Before it is asked what it holds. */
+    /** Injects random damage into the disk of a stopped member. Call it before anything reads the disk for the next start. */
     void damage() {
-        // What was never forced is in the memory of a machine that goes on, and not on its disk, where damage happens.
+        // After a mere process crash, unsynced writes are still in the OS page cache, which disk damage cannot affect.
         final boolean isAllOnDisk = "group".equals(mix.durability()) || mayForget;
         mayForget = false;
         if (mix.hasSnapshotDamage()) {
@@ -273,7 +280,10 @@ final class SimulatedMember {
         }
     }
 
-    /** Once in a run, and only while it has a fallback: without one, a single node does not survive damage to its snapshot. */
+    /**
+     * May flip a bit in the newest snapshot, at most once per run. A fallback snapshot must exist, because a single node cannot survive this damage
+     * without one.
+     */
     private void damageNewestSnapshot() {
         if (!isDamaged && random.nextInt(3) == 0 && snapshots.hasFallback(disk, StoredLog.firstIndex(processView(), DATA.resolve("wal"))) &&
             new PageDamage(disk, SNAPSHOTS, random, coverage).flipOneOfTheNewestChain()) {
@@ -282,7 +292,7 @@ final class SimulatedMember {
         }
     }
 
-    /** The operator gives it an empty disk. */
+    /** Replaces the member's disk with an empty one, as an operator would. */
     private void replaceByBlank() {
         use(newDisk(random.nextLong()));
         isDamaged = false;
@@ -292,12 +302,12 @@ final class SimulatedMember {
         diskCount++;
     }
 
-    /** @return its disk, as a new process sees it. */
+    /** Returns the disk as a newly started process sees it, with Windows file rules if the run uses them. */
     private StorageIo processView() {
         return mix.variant().isWindows() ? disk.onWindows() : disk;
     }
 
-    /** @return its disk, clocks and settings. */
+    /** Returns an engine context with this member's disk, clocks and settings. */
     EngineContext newContext() {
         return settings.configure(EngineAccess.newSimulatedContext(), mix, id)
             .dataDirectory(DATA)
@@ -306,7 +316,7 @@ final class SimulatedMember {
             .clocks(clocks::epochMs, hooks);
     }
 
-    /** Makes its restored directory the only member of a new cluster. A single node needs no such step. */
+    /** Makes this member, after a restore from backup, the only member of a new cluster. A single node needs no such recovery step. */
     void recover() {
         if (!mix.variant().isSingleNode()) {
             ClusterRecovery.examine(newContext(), id).accept(disk.randomId());
@@ -314,7 +324,7 @@ final class SimulatedMember {
         isRecovered = true;
     }
 
-    /** It may die again on the way. */
+    /** Starts the member's engine. An injected fault may crash it during startup, in which case it stays down. */
     void launch() {
         MemoryBudget.onLaunch();
         final ClusterContext cluster = new ClusterContext().memberId(id).bootstrap(id < mix.members() && !isRecovered).transport(
@@ -351,7 +361,7 @@ final class SimulatedMember {
         }
     }
 
-    /** Runs code of the product, which meets the passing errors. */
+    /** Runs production code with transient I/O errors enabled. */
     private void runProduct(final Runnable code) {
         errors.productRuns(true);
         try {
@@ -361,12 +371,12 @@ final class SimulatedMember {
         }
     }
 
-    /** A single node meets only damage that its fallback covers. */
+    /** Returns true if disk damage may stop this member. A single node must not stop, because its fallback snapshot covers all injected damage. */
     private boolean mayStop() {
         return isDamaged && !mix.variant().isSingleNode();
     }
 
-    /** Whoever finds its disk damaged may stop; the operator replaces the disk then. */
+    /** Returns true if the member stopped because it detected injected disk damage. The simulated operator then replaces the disk. */
     private boolean isRefusal(final Throwable failure) {
         for (Throwable cause = failure; mayStop() && cause != null; cause = cause.getCause()) {
             if (cause instanceof WalException || cause instanceof SnapshotException || cause instanceof StorageException) {
@@ -376,14 +386,14 @@ final class SimulatedMember {
         return false;
     }
 
-    /** One duty cycle of one agent. @return amount of work done. */
+    /** Runs one duty cycle of one agent, and returns the amount of work done. */
     int doWork() {
         int work = 0;
         try {
             errors.productRuns(true);
             work = engine.doWork();
         } catch (final EngineException ex) {
-            // It has failed: why is looked at below.
+            // The engine has failed; the cause is examined below.
         }
         errors.productRuns(false);
         if (work > 0) {
@@ -412,7 +422,10 @@ final class SimulatedMember {
         wasRebuilding = isRebuilding;
     }
 
-    /** No fault makes members diverge, so a report is false, or the machine is not deterministic. */
+    /**
+     * Fails if the member reports a divergence. No injected fault causes one, so either the report is false or the state machine is not
+     * deterministic.
+     */
     private void checkDivergence() {
         final Throwable failure = engine.failure();
         if (EngineAccess.divergenceCount(engine) > 0 || failure != null && String.valueOf(failure.getMessage()).contains("has diverged")) {
@@ -432,19 +445,19 @@ final class SimulatedMember {
             if (!isDamaged && !errors.hasHitProcess()) {
                 throw ex;
             }
-            // Damage is found by whoever reads it first; the stream goes on behind it.
+            // The stream was the first to read a damaged entry. Resume after that entry.
             final long next = stream.nextIndex() + 1;
             stream.close();
             stream = engine.subscribe(next);
         }
     }
 
-    /** @return whether an injected fault accounts for the failure of a reader. */
+    /** Returns true if an injected fault explains the failure of a read from this member. */
     boolean explains(final Throwable failure) {
         return isDamaged || isExpected(failure);
     }
 
-    /** @return whether its disk is damaged, or may have refused a write at any time. */
+    /** Returns true if the member's disk is damaged, or may have failed an operation at some point. */
     boolean hasDiskFaults() {
         return isDamaged || hasMetDiskErrors();
     }
@@ -458,7 +471,7 @@ final class SimulatedMember {
         return errors.explains(failure);
     }
 
-    /** A log without a segment, one that was begun afresh say, needs room for one: it is started again when there is. */
+    /** Returns true if startup failed because a full disk had no room for the log's first segment. The member is restarted later. */
     private boolean isWithoutRoomToStart(final Throwable failure) {
         return mayFail && failure instanceof WalException && ((WalException)failure).kind() == WalException.Kind.NO_SPACE;
     }
@@ -467,9 +480,9 @@ final class SimulatedMember {
         return cause instanceof EngineException && cause.getMessage().startsWith("the disk of the log is full");
     }
 
-    /** It dies at a moment between two steps of its disk, or at a later one in the midst of what it does. */
+    /** Crashes the member, either now or during one of its next disk operations. */
     void crash() {
-        // What was acknowledged without being forced is lost with the power: only as many may forget as the others can do without.
+        // Without fsync, a power loss drops acknowledged entries, so allow it only on the minority that the cluster can afford to lose.
         takesPower = random.nextDouble() < mix.powerShare() && ("group".equals(mix.durability()) || mayBeDamaged);
         if (random.nextDouble() < mix.midwayShare()) {
             disk.losePowerAt(disk.operations() + 1 + random.nextInt(MIDWAY_OPERATIONS_MAX));
@@ -479,7 +492,7 @@ final class SimulatedMember {
         }
     }
 
-    /** An orderly end. */
+    /** Shuts the member down cleanly, although an injected fault may still interrupt the shutdown. */
     void close() {
         final StorageEngine closing = engine;
         readCounters();
@@ -498,7 +511,7 @@ final class SimulatedMember {
         replaceDisk();
     }
 
-    /** It dies between two steps of its disk. */
+    /** Crashes the member immediately, between two disk operations. It also loses power if requested and safe for its durability level. */
     void die(final boolean withPower) {
         takesPower = withPower && ("group".equals(mix.durability()) || mayBeDamaged);
         die();
@@ -515,7 +528,7 @@ final class SimulatedMember {
         replaceDisk();
     }
 
-    /** The simulation has ended. Checks nothing, so that no second failure hides the first. */
+    /** Drops the engine at the end of a simulation. It runs no checks, so that a second failure cannot hide the first. */
     void abandon() {
         readCounters();
         engine = null;
@@ -541,10 +554,10 @@ final class SimulatedMember {
         mayFail = isFull;
     }
 
-    /** One of the next operations of the disk fails. */
+    /** Makes one of the disk's next operations fail with an I/O error or ENOSPC. */
     void failDisk() {
         final int choice = random.nextInt(4);
-        // There are few renames.
+        // Renames are rare, so fail the very next one.
         final int skip = choice == RENAME ? 0 : random.nextInt(6);
         final boolean isFullNow = random.nextBoolean();
         final int[] seen = new int[1];
@@ -572,7 +585,7 @@ final class SimulatedMember {
         diskFault = plan;
     }
 
-    /** There is room for little more, until {@link #freeDisk}. */
+    /** Shrinks the disk so that almost no free space remains, until {@link #freeDisk} is called. */
     void fillDisk() {
         final long free = disk.usableSpaceBytes(DATA);
         disk.capacityBytes(capacityBytes - Math.max(0, free - random.nextInt(200_000)));
@@ -581,7 +594,7 @@ final class SimulatedMember {
         coverage.add(Coverage.Event.DISK_FULL);
     }
 
-    /** No snapshot can be written until {@link #healDisk}; the log has room. */
+    /** Makes snapshot writes fail for lack of space until {@link #healDisk} is called. The log can still grow. */
     void fillSnapshotDisk() {
         disk.capacityBytes(SNAPSHOTS, 0);
         mayFail = true;
@@ -593,29 +606,29 @@ final class SimulatedMember {
         isFull = false;
     }
 
-    /** The operator gives it as much space as it wants. */
+    /** Removes the volume's size limit, as if an operator had added space. */
     void enlargeVolume() {
         coverage.add(Coverage.Event.VOLUME_ENLARGED, capacityBytes < CAPACITY_BYTES ? 1 : 0);
         capacityBytes = CAPACITY_BYTES;
         disk.capacityBytes(capacityBytes);
     }
 
-    /** @param value whether writes have filled the volumes of the cluster, and deletes have not yet emptied them. */
+    /** Records whether the filler has filled the cluster's volumes and not yet emptied them. Used only for coverage counts. */
     void onVolumeFull(final boolean value) {
         isVolumeFull = value;
     }
 
-    /** @return whether operations of its disk were made to fail at some time. */
+    /** Returns true if errors were ever injected into this member's disk operations. */
     boolean hasMetDiskErrors() {
         return mayFail || hasFailed || errors.hasHitDisk();
     }
 
-    /** @return whether a fault has taken the room on its disk. */
+    /** Returns true while a full-disk fault is active on this member. */
     boolean isFull() {
         return isFull;
     }
 
-    /** Closes it for good. */
+    /** Closes the member at the end of the simulation and verifies its snapshots. */
     void end() {
         stream = null;
         checkDivergence();
@@ -632,7 +645,10 @@ final class SimulatedMember {
         }
     }
 
-    /** A member may install a snapshot, which has no fallback at first. A node that was restored, or has used its fallback, has none either. */
+    /**
+     * Checks that a single node has a fallback snapshot. Cluster members are exempt, because an installed snapshot has no fallback at first. So is a
+     * node that was restored or has used its fallback.
+     */
     private void checkFallback() {
         hasSetAside |= disk.files().stream().anyMatch(file -> file.getParent().toString().endsWith(".damaged"));
         final boolean mustHaveOne = mix.variant().isSingleNode() && !isRecovered && !hasSetAside;
@@ -645,12 +661,12 @@ final class SimulatedMember {
         }
     }
 
-    /** @return files, regions and locks that it did not give back when it ended. */
+    /** Returns the number of files, mappings and locks that are still open on the member's disk. */
     int handlesLeft() {
         return disk.openHandles();
     }
 
-    /** From now on the disk does what disks do on a good day. */
+    /** Ends all disk faults of this member. Existing damage remains. */
     void healDisk() {
         freeDisk();
         mayBeDamaged = false;
@@ -661,7 +677,7 @@ final class SimulatedMember {
         disk.losePowerAt(Long.MAX_VALUE);
     }
 
-    /** Where each of them stands. */
+    /** Describes each member's log indexes and Raft status for a failure message. */
     static String describe(final List<SimulatedMember> members) {
         final StringBuilder text = new StringBuilder();
         for (int id = 0; id < members.size(); id++) {

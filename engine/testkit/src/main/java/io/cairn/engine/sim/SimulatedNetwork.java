@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * The network between simulated members: every message goes through the production codec as bytes, and on its way may be lost, repeated, delayed,
- * overtaken, changed in a bit, or meet a link that is cut in one direction. Owner: one thread; everything is drawn from one seed.
+ * The network between simulated members. Raft messages pass through the production codec. They may be lost, duplicated, delayed, reordered or
+ * corrupted, and links may be cut in one direction. Single-threaded; one seed determines all faults.
  */
 final class SimulatedNetwork {
     private static final int QUEUE_MAX = 256;
@@ -30,7 +30,7 @@ final class SimulatedNetwork {
     private final LongSupplier clock;
     private final Coverage coverage;
     private final SimulatedTransport[] transports;
-    /** Bit {@code to} of {@code cut[from]}: nothing gets from the one to the other. */
+    /** Bit {@code to} of {@code cut[from]} is set while messages from member {@code from} to member {@code to} are dropped. */
     private final long[] cut;
     private final ArrayDeque<UnsafeBuffer> free = new ArrayDeque<>();
     private final Listener listener;
@@ -38,10 +38,10 @@ final class SimulatedNetwork {
     private long quietUntilNs;
     private long sequence;
 
-    /** Hears every message when it is sent. */
+    /** Observes every Raft message as it is sent. */
     @FunctionalInterface
     interface Listener {
-        /** @return false to have it refused, as by a full link. */
+        /** Returns false to reject the send, as a back-pressured link would. */
         boolean onSent(Message message);
     }
 
@@ -50,7 +50,7 @@ final class SimulatedNetwork {
         private long sequence;
         private int length;
         private UnsafeBuffer bytes;
-        /** Where it is not bytes but an introduction, which has a codec of its own inside the transport's package. */
+        /** Set instead of {@code bytes} for a handshake message, whose codec is private to the transport's package. */
         private Hello introduction;
 
         @Override
@@ -75,7 +75,7 @@ final class SimulatedNetwork {
         cut = new long[members];
     }
 
-    /** A member starts: what was on its way to an earlier life is lost with that life's connections. */
+    /** Returns a new transport for a starting member. Messages still in flight to its previous process are dropped. */
     Transport connect(final int id) {
         disconnect(id);
         transports[id] = new SimulatedTransport(id);
@@ -90,23 +90,23 @@ final class SimulatedNetwork {
         }
     }
 
-    /** Cut or mend one direction. */
+    /** Cuts or restores the link in one direction between two members. */
     void cut(final int from, final int to, final boolean isCut) {
         cut[from] = isCut ? cut[from] | 1L << to : cut[from] & ~(1L << to);
     }
 
-    /** Mend every link; messages that were lost stay lost. */
+    /** Restores all links. Messages that were dropped are not redelivered. */
     void mend() {
         java.util.Arrays.fill(cut, 0);
     }
 
-    /** From now on the network does what networks do on a good day. */
+    /** Restores all links and stops injecting message faults. */
     void heal() {
         mend();
         isHealed = true;
     }
 
-    /** The network does what networks do on a good day until then. */
+    /** Suppresses message faults until the given time. */
     void quietUntil(final long ns) {
         quietUntilNs = ns;
     }
@@ -133,12 +133,12 @@ final class SimulatedNetwork {
         }
     }
 
-    /** @return null where nothing gets there. */
+    /** Returns the destination's transport, or null if that member is down or the link is cut. */
     private SimulatedTransport receiver(final int from, final int to) {
         return to < transports.length && (cut[from] & 1L << to) == 0 ? transports[to] : null;
     }
 
-    /** On its way bytes may change, and anything may be late. */
+    /** Builds a packet with its delivery time, possibly corrupting or delaying it. */
     private Packet underWay(final UnsafeBuffer bytes, final int length) {
         final Packet packet = new Packet();
         packet.bytes = bytes;
@@ -199,7 +199,7 @@ final class SimulatedNetwork {
             }
             final SimulatedTransport to = receiver(self, out.to);
             if (to == null) {
-                // Gone, or cut off: Aeron takes messages for a while before it notices.
+                // The peer is down or unreachable. Sometimes report success anyway, because Aeron accepts messages for a while before it notices.
                 return random.nextBoolean();
             }
             if (to.inbox.size() >= QUEUE_MAX) {
@@ -295,7 +295,7 @@ final class SimulatedNetwork {
         }
     }
 
-    /** The stream that snapshots take. */
+    /** The channel that carries snapshot transfers between members. */
     private final class SimulatedTransfers implements TransferChannel {
         private final int self;
         private final PriorityQueue<Packet> inbox = new PriorityQueue<>();
@@ -345,7 +345,7 @@ final class SimulatedNetwork {
 
         @Override
         public void release(final int member) {
-            // Connections cost nothing here.
+            // A simulated connection holds no resources.
         }
     }
 }

@@ -8,11 +8,9 @@ import java.util.SplittableRandom;
 import java.util.function.BiFunction;
 
 /**
- * A cluster with its clients in one thread on virtual time: production engines over simulated disks and a simulated network, every choice drawn from
- * one seed. First the {@link FaultSchedule} injects faults, then all are healed and the {@link FinalChecks} must pass. Some runs then lose the
- * cluster, restore a backup, and do the same again with the same clients.
- *
- * <p>Owner: one thread.
+ * One deterministic run of a cluster and its clients, in one thread on virtual time. Production engines use simulated disks and a simulated network,
+ * and one seed determines every random choice. First the {@link FaultSchedule} injects faults, then all faults are healed and the {@link FinalChecks}
+ * must pass. Some runs then destroy the cluster, restore a backup, and repeat these steps with the same clients.
  */
 final class Simulation implements FeatureScenario.Host {
     private static final long FAULTS_NS = 5_000 * Timeline.MS;
@@ -62,9 +60,9 @@ final class Simulation implements FeatureScenario.Host {
     }
 
     /**
-     * Run it.
+     * Runs the simulation to its end.
      *
-     * @throws AssertionError when an invariant does not hold, with the seed, the step and the last events.
+     * @throws AssertionError if an invariant is violated. The message has the seed, the step and the last events.
      */
     void run() {
         try {
@@ -109,7 +107,7 @@ final class Simulation implements FeatureScenario.Host {
         coverage.add(Coverage.Event.ELECTION_WON, cluster.invariants.promises().termCount());
     }
 
-    /** All members are lost while clients have commands in flight. */
+    /** Destroys all members while clients have commands in flight, and restores a new cluster from the backup. */
     private void restore(final BackupImage image) {
         clients.forEach(SimulatedClient::resume);
         for (int left = random.current().nextInt(20); left > 0; left--) {
@@ -117,7 +115,7 @@ final class Simulation implements FeatureScenario.Host {
         }
         members.forEach(member -> cluster.loseForGood(member.id()));
         if (cluster.mix.variant().isSingleNode()) {
-            // They run in the node's process.
+            // The clients of a single node run in its process, so they crash with it.
             clients.forEach(SimulatedClient::crash);
         }
         cluster = new SimulatedCluster(shared, reduction.of(cluster.mix.afterRestore()), reduction);
@@ -148,7 +146,7 @@ final class Simulation implements FeatureScenario.Host {
         timeline.event(text);
     }
 
-    /** Equal wherever the same seed is run by the same code. */
+    /** Returns a hash of everything that happened in the run. The same seed and code always give the same hash. */
     long trace() {
         return timeline.trace();
     }
@@ -161,7 +159,7 @@ final class Simulation implements FeatureScenario.Host {
         return machine.operationCount();
     }
 
-    /** Keys whose history took more than the budget of the checker. */
+    /** Returns the number of keys for which the linearizability check exceeded its budget. */
     int undecidedCount() {
         return machine.undecidedCount();
     }
@@ -171,7 +169,7 @@ final class Simulation implements FeatureScenario.Host {
         return timeline.nowNs();
     }
 
-    /** Scheduled faults that came due, left out or not. */
+    /** Returns the number of scheduled faults that fell due, including skipped ones. */
     int scheduledCount() {
         return random.scheduledCount();
     }

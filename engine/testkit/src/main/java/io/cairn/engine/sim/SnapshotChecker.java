@@ -15,14 +15,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Verifies the snapshots that a member has published. A member recovers from a bad snapshot, so no other check notices that it wrote one. Owner: one
- * thread.
+ * Verifies the snapshots that a member has published. No other check would notice a corrupt snapshot, because the member recovers from it.
+ * Single-threaded.
  */
 final class SnapshotChecker {
     private final int id;
     private final Path dir;
     private final Coverage coverage;
-    /** The fingerprint of each directory that has verified. */
+    /** The content fingerprint of each snapshot directory that has passed verification, by name. */
     private Map<String, Long> verified = Map.of();
 
     SnapshotChecker(final int id, final Path dir, final Coverage coverage) {
@@ -31,7 +31,7 @@ final class SnapshotChecker {
         this.dir = dir;
     }
 
-    /** Skips a directory whose bytes have verified before, except the newest, which must still have its whole chain. */
+    /** Verifies all new or changed snapshots. The newest is always verified again, because its chain must still be complete. */
     void verify(final SimulatedStorageIo disk) {
         final SnapshotVerifier verifier = new SnapshotVerifier(disk);
         final List<String> names = verifier.names(dir);
@@ -61,14 +61,14 @@ final class SnapshotChecker {
         coverage.add(Coverage.Event.STOP_WITH_COMPRESSED_PAGES, pages.stream().anyMatch(page -> page.encoding() == PageRecord.LZ4) ? 1 : 0);
         coverage.add(Coverage.Event.CHAIN_CLEANED, oldest.isIncremental() ? 1 : 0);
         if (chain.size() > 1) {
-            // A copy has the checksum of its original, which a changed page does not.
+            // A page that cleaning copied has the same checksum as its original, whereas a modified page does not.
             final Set<Integer> checksums = pages.stream().map(StoredPage::checksum).collect(Collectors.toSet());
             final boolean hasCopies = snapshots.pages(oldest).stream().anyMatch(page -> checksums.contains(page.checksum()));
             coverage.add(Coverage.Event.FILE_CLEANED_IN_PART, hasCopies ? 1 : 0);
         }
     }
 
-    /** @return whether a log that begins at this index restores the state without any file of the newest snapshot. */
+    /** Returns true if the state can be recovered without any file of the newest snapshot, given a log that starts at {@code firstIndex}. */
     boolean hasFallback(final SimulatedStorageIo disk, final long firstIndex) {
         if (firstIndex <= 1) {
             return true;

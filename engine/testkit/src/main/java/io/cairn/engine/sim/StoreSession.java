@@ -18,8 +18,8 @@ import org.agrona.CloseHelper;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The production {@link KeyValueStore} in the process of one member, on the simulation's thread: while a call waits, the simulation advances. When
- * the member dies or a call takes too long, the store finds its engine closed. Owner: one thread.
+ * Runs the production {@link KeyValueStore} against one member on the simulation's thread. The simulation advances while a blocking call waits. If
+ * the member crashes or a call times out, the store sees its engine as closed. Single-threaded.
  */
 final class StoreSession implements AutoCloseable {
     private final SimulatedMember member;
@@ -32,7 +32,7 @@ final class StoreSession implements AutoCloseable {
     private EmbeddedClient client;
     private long deadlineNs;
     private boolean hasEnded;
-    /** Of the simulation, while a call waited. It is not thrown through the store, which might catch it. */
+    /** A simulation failure that occurred while a call was waiting. It is rethrown after the call, because the store might otherwise catch it. */
     private Throwable failure;
 
     StoreSession(final SimulatedMember member, final FaultMix mix, final FeatureScenario.Host host) {
@@ -52,7 +52,7 @@ final class StoreSession implements AutoCloseable {
         return store;
     }
 
-    /** @return the allocation-free client of the same process. */
+    /** Returns an allocation-free client that is connected to the same member. */
     EmbeddedClient client() {
         if (client == null) {
             client = new EmbeddedClient(newLink(), null, reads);
@@ -68,7 +68,7 @@ final class StoreSession implements AutoCloseable {
         return member.isAwake();
     }
 
-    /** Lets everything else run for a moment, and for as long as this process is paused. */
+    /** Advances the simulation while a call waits, and keeps advancing it for as long as this member is paused. */
     void advance() {
         member.errors().productRuns(false);
         try {
@@ -96,7 +96,7 @@ final class StoreSession implements AutoCloseable {
         return ViewVersion.local(EngineAccess.view(engine));
     }
 
-    /** @return false if the calls failed for a reason that faults explain; their outcome is unknown then. */
+    /** Runs store calls with a deadline. Returns false if an injected fault made them fail, in which case their outcome is unknown. */
     boolean run(final Runnable calls, final long untilNs, final Coverage coverage) {
         deadlineNs = untilNs;
         boolean isAnswered = false;

@@ -7,7 +7,7 @@ import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 
-/** The log on the simulated disk of a member that is down. */
+/** Inspects the log on the simulated disk of a stopped member. */
 final class StoredLog {
     private static final int SEGMENT_BYTES = 64 << 10;
     private static final int RECORD_BYTES = 4 << 10;
@@ -16,9 +16,8 @@ final class StoredLog {
     }
 
     /**
-     * Opens a scratch copy. The engine that crashed cannot be asked: it may have stored a new first index without having updated its own.
-     *
-     * @return the index at which the log will begin after the next start.
+     * Returns the first index that the log will have after the next start, by opening a scratch copy of it. The crashed engine's value may be stale,
+     * because it persists a new first index before it updates its own.
      */
     static long firstIndex(final StorageIo disk, final Path dir) {
         if (!WriteAheadLog.isFormatted(disk, dir)) {

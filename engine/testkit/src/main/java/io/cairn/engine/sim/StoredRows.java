@@ -15,8 +15,8 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Rows of about a page each that one client loads, overwrites and reads. A read must give the last acknowledged value, or one whose outcome is
- * unknown. Owner: one thread.
+ * A workload in which one client loads, overwrites and reads rows of about one page each. A read must return the last acknowledged value, or one
+ * whose write has an unknown outcome. Single-threaded.
  */
 final class StoredRows {
     private static final String PREFIX = "r";
@@ -28,7 +28,7 @@ final class StoredRows {
     private final SplittableRandom random;
     private final Coverage coverage;
     private final int[] acknowledged;
-    /** The row of each write whose outcome is unknown, by its version. It may still take effect after later ones. */
+    /** Maps the version of each write with an unknown outcome to its row. Such a write may still take effect after later writes. */
     private final Map<Integer, Integer> unknown = new HashMap<>();
     private int loadedCount;
     private int lastVersion;
@@ -61,7 +61,7 @@ final class StoredRows {
         for (int version = firstVersion; version <= lastVersion; version++) {
             acknowledged[unknown.remove(version)] = version;
         }
-        // A single put may still be in the write buffer.
+        // Read the row back at once, while a single put may still be in the write buffer.
         check(first, store.get(key(first)));
     }
 
@@ -112,7 +112,7 @@ final class StoredRows {
         }
     }
 
-    /** A new history begins with this state. */
+    /** Resets the expected rows to the state that was restored from backup. */
     void onRestored(final Rows state) {
         unknown.clear();
         Arrays.setAll(acknowledged, row -> Payloads.versionOf(stored(state, row)));

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The snapshots on a simulated disk at one moment. It follows the chains itself, so that a mistake in the product's catalog does not mislead the
- * checks. It verifies no checksum, and leaves out what is too damaged to be read. Owner: one thread.
+ * Parses the snapshots on a simulated disk. It resolves chains independently of the production catalog, so that a bug there cannot mislead the
+ * checks. It verifies no checksums, and skips anything too damaged to parse. Single-threaded.
  */
 final class StoredSnapshots {
     private static final int INDEX_BLOCK_BYTES = 4_096;
@@ -29,7 +29,7 @@ final class StoredSnapshots {
     private final SimulatedStorageIo disk;
     private final TreeMap<String, Element> elements = new TreeMap<>();
 
-    /** One published directory, with the lines of its manifest by key. */
+    /** A published snapshot directory, with its manifest as key-value pairs. */
     record Element(String name, Path dir, Map<String, String> manifest) {
         long index() {
             return SnapshotNames.index(name);
@@ -45,7 +45,7 @@ final class StoredSnapshots {
         }
     }
 
-    /** A page in a page file. */
+    /** The location, encoding and checksum of one page in a snapshot's page file. */
     record StoredPage(int position, int length, int encoding, int checksum) {
     }
 
@@ -62,17 +62,17 @@ final class StoredSnapshots {
         }
     }
 
-    /** @return every directory, the oldest first. */
+    /** Returns all snapshot directories, oldest first. */
     List<Element> all() {
         return List.copyOf(elements.values());
     }
 
-    /** @return the newest complete chain, its top first; empty if there is none. */
+    /** Returns the newest complete snapshot chain, newest element first; empty if there is none. */
     List<Element> newestChain() {
         return newestChainWithout(List.of());
     }
 
-    /** @return the newest complete chain that has none of these directories; empty if there is none. */
+    /** Returns the newest complete snapshot chain that contains none of the excluded directories; empty if there is none. */
     List<Element> newestChainWithout(final List<Element> excluded) {
         return elements.descendingMap().values().stream().map(this::chain)
             .filter(chain -> !chain.isEmpty() && Collections.disjoint(chain, excluded)).findFirst().orElse(List.of());
@@ -91,7 +91,7 @@ final class StoredSnapshots {
         return chain;
     }
 
-    /** @return the pages that a directory stores, in the order of its page file. */
+    /** Returns the pages stored in a snapshot directory, in the order of its page file. */
     List<StoredPage> pages(final Element element) {
         final List<StoredPage> pages = new ArrayList<>();
         final ByteBuffer index = ByteBuffer.wrap(disk.bytesOf(element.dir().resolve(PageIndex.FILE_NAME))).order(ByteOrder.LITTLE_ENDIAN);
@@ -115,7 +115,7 @@ final class StoredSnapshots {
         return pages;
     }
 
-    /** @return 0 beyond the end of the file. */
+    /** Reads an int from the payload of a page index, skipping block trailers. Returns 0 past the end of the file. */
     private static int indexWord(final ByteBuffer index, final int payloadOffset) {
         final int offset = payloadOffset / INDEX_PAYLOAD_BYTES * INDEX_BLOCK_BYTES + payloadOffset % INDEX_PAYLOAD_BYTES;
         return offset + Integer.BYTES <= index.capacity() ? index.getInt(offset) : 0;

@@ -3,18 +3,17 @@ package io.cairn.engine.sim;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/**
- * The virtual time of a simulation, and a trace of what happened in it.
- *
- * <p>Owner: one thread.
- */
+/** Holds a simulation's virtual time, its recent events, and a trace hash of everything that happened. Single-threaded. */
 final class Timeline {
     static final long MS = 1_000_000L;
-    /** The longest step. */
+    /** The maximum simulated duration of one step. */
     static final int QUANTUM_NS = 40_000;
 
     private static final long NEVER = -1;
-    /** Longer than the slowest clock takes for several election timeouts: whatever a close waits for is decided by then. */
+    /**
+     * The time limit for a blocking call. It exceeds several election timeouts on the slowest clock, so anything that a close waits for has ended by
+     * then.
+     */
     private static final long BLOCKED_MAX_NS = 300_000 * MS;
     private static final int EVENTS_KEPT = 40;
 
@@ -24,7 +23,7 @@ final class Timeline {
     private long steps;
     private long trace;
 
-    /** @return the number of this step, from 1. */
+    /** Advances virtual time by one step, and returns the step's number, starting at 1. */
     long step(final long durationNs) {
         nowNs += durationNs;
         return ++steps;
@@ -38,7 +37,7 @@ final class Timeline {
         return steps;
     }
 
-    /** The clock of engines and clients. During a blocking call, time passes with each reading. */
+    /** Returns the virtual time for engines and clients. During a blocking call, each read advances it so that timeouts can expire. */
     long readClock() {
         if (blockedSinceNs != NEVER) {
             nowNs += QUANTUM_NS;
@@ -47,7 +46,10 @@ final class Timeline {
         return nowNs;
     }
 
-    /** Runs a close, or the start of a single node. Checks its duration again at the end, since the engine may have caught the clock's error. */
+    /**
+     * Runs a blocking call, such as a close or the start of a single node, with a time limit. The limit is checked again afterwards, because the
+     * engine may have caught the error that the clock threw.
+     */
     void runBlocking(final Runnable call) {
         blockedSinceNs = nowNs;
         call.run();
@@ -61,7 +63,7 @@ final class Timeline {
         }
     }
 
-    /** Adds a line to the report of a failure, and to the trace. */
+    /** Records an event for failure reports and adds it to the trace hash. */
     void event(final String text) {
         if (events.size() == EVENTS_KEPT) {
             events.removeFirst();

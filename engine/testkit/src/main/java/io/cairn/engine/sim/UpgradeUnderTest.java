@@ -7,8 +7,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * A rolling upgrade of {@link VersionedCounters} from version 1 to 2 during the faults. Besides what holds for every custom machine: the version is
- * switched only after all founding members have started with the new code, and it is switched in the end. Owner: one thread.
+ * Tests a rolling upgrade of {@link VersionedCounters} from version 1 to 2 under faults. In addition to the checks for any custom machine, the
+ * version must switch eventually, but only after all initial members have started with the new code. Single-threaded.
  */
 final class UpgradeUnderTest implements MachineUnderTest {
     private static final int OLD = 1;
@@ -18,7 +18,10 @@ final class UpgradeUnderTest implements MachineUnderTest {
     private final int founders;
     private final Coverage coverage;
     private final UserMachineUnderTest<VersionedCounters> checks;
-    /** Masks of founding members. Those that join later have the new code from the start. */
+    /**
+     * Bit masks of the initial members that have the new code installed, and that have started with it. Members that join later always run the new
+     * code.
+     */
     private long installed;
     private long running;
 
@@ -31,7 +34,7 @@ final class UpgradeUnderTest implements MachineUnderTest {
         checks = new UserMachineUnderTest<>(simulation, member -> new VersionedCounters(runsOldCode(member) ? OLD : NEW));
     }
 
-    /** Padded, so that logs are compacted and members need each other's snapshots. */
+    /** Returns a random command. It is padded so that logs get compacted and lagging members need snapshots. */
     private static byte[] command(final SplittableRandom random) {
         final byte[] command = new byte[2 + random.nextInt(PADDING_MAX)];
         command[0] = (byte)random.nextInt(VersionedCounters.COUNTERS);

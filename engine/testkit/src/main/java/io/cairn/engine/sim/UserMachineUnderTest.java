@@ -29,13 +29,18 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /**
- * One run of a user's machine. What must hold: every member's machine answers an entry alike whenever it is applied; so does a machine that was never
- * restarted or restored; every client was told what was answered at its entry; what it asked later took effect later (so the log itself is the order
- * that makes the history linearizable); nothing took effect twice; all members' states are equal in the end; and what the user demands.
+ * Checks one run of a user's state machine:
+ * <ul>
+ * <li>An entry gets the same reply on every member, in every replay, and from a reference machine that never restarts.
+ * <li>Each client receives the reply that was computed for its entry.
+ * <li>Log order respects real-time order, so the log is a linearization of the history.
+ * <li>No command takes effect twice.
+ * <li>All members end in the same state, and the user's own checks pass.
+ * </ul>
  *
- * <p>Owner: one thread.
+ * <p>Single-threaded.
  *
- * @param <M> the machine.
+ * @param <M> the type of the state machine under test.
  */
 final class UserMachineUnderTest<M extends StateMachine> implements MachineUnderTest {
     private static final int PAGE_BYTES = 512;
@@ -54,13 +59,13 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         this(simulation, member -> simulation.newMachine());
     }
 
-    /** @param factory makes a machine for the member with that id. */
+    /** @param factory creates a state machine for the member with the given id. */
     UserMachineUnderTest(final ClusterSimulation<M> simulation, final IntFunction<M> factory) {
         this.simulation = simulation;
         this.factory = factory;
     }
 
-    /** @return the highest version to which any member has switched. */
+    /** Returns the highest machine version that any member has switched to, or 0 if none has switched. */
     int machineVersion() {
         return history.upgrades().isEmpty() ? 0 : history.upgrades().lastEntry().getValue();
     }
@@ -110,7 +115,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         }
     }
 
-    /** A second one that is open was restored from another member's snapshot and is not in use, or not any more. */
+    /** Returns the machine instance that the member is using. A second open instance may exist around a snapshot installation, but it is inactive. */
     private RecordingMachine inUse(final int member) {
         return machines.get(member).stream()
             .filter(machine -> !machine.isClosed())
@@ -118,7 +123,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             .orElseThrow();
     }
 
-    /** Whoever asked after another one had its answer got no earlier place in the log. */
+    /** Checks real-time order: an operation that starts after another has finished must not have an earlier log index. */
     private void verifyOrder() {
         final List<Exchange> byStart = new ArrayList<>(exchanges);
         byStart.removeIf(exchange -> !exchange.isApplied());
@@ -163,7 +168,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         return "the system properties sim.first=" + seed + " and sim.runs=1, or run(" + seed + ", 1)";
     }
 
-    /** A machine that applies the whole history once, without a fault. */
+    /** Replays the entire log on a fresh machine without faults, and compares its replies with those that the cluster gave. */
     private final class Reference {
         private final M machine = simulation.newMachine();
         private final LogEntry entry = new LogEntry();
@@ -216,7 +221,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         }
     }
 
-    /** What one client asks. */
+    /** The workload of one client, which draws its requests from the user's generators. */
     private final class Asking implements Workload {
         private final int client;
         private final SplittableRandom random;

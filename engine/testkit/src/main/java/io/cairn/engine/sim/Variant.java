@@ -3,21 +3,21 @@ package io.cairn.engine.sim;
 import java.util.SplittableRandom;
 
 /**
- * How a run differs from a cluster with fixed settings. Drawn after everything else in a {@link FaultMix}, and every part has its own random numbers,
- * so a seed without them ({@link Reduction#BASIC}) gives the run that it gave before a part was added. Add new parts at the end.
+ * How a run differs from a cluster with fixed settings. The variant is drawn last in a {@link FaultMix}, and each option uses its own random numbers.
+ * A seed run without variants ({@link Reduction#BASIC}) is therefore unaffected by new options. Add new options at the end.
  *
- * @param isSingleNode       one node without a cluster configuration.
- * @param isLargeState       the {@link Application} loads hundreds of pages; on a single node, more than a cache with a 2Q queue holds.
- * @param isApplication      an {@link Application} uses the blocking store.
- * @param settings           seed of the {@link DrawnSettings}, 0 for the fixed ones.
- * @param passingErrorMeanNs time between {@link PassingErrors}, 0 for none.
- * @param isLostPages        under {@code os} and {@code interval}, a member loses what it has not fsynced without a reboot.
- * @param isSickDisk         disks hang during the faults, and {@link SickMinority} runs afterwards.
- * @param isUpgrade          the cluster runs a custom machine through a rolling upgrade ({@link UpgradeUnderTest}).
- * @param isPermanentKeys    the basic clients and floods give no key a time to live. Only then do puts go through the write buffer.
- * @param volume             bytes that the disk of each member holds, which a {@link VolumeFiller} fills; 0 for no bound. See {@link #hasVolume}.
- * @param isSnapshotDamage   a bit flips in the newest snapshot of a single node while it has a fallback.
- * @param isWindows          the members' disks follow the file rules of Windows. Never drawn: a {@link Reduction} asks for it.
+ * @param isSingleNode whether the run uses one node without a cluster configuration.
+ * @param isLargeState whether the {@link Application} loads hundreds of pages; on a single node, enough to overflow a cache that uses 2Q eviction.
+ * @param isApplication whether an {@link Application} uses the blocking store.
+ * @param settings the seed of the {@link DrawnSettings}; 0 for fixed settings.
+ * @param passingErrorMeanNs the mean time between periods of {@link PassingErrors}; 0 for none.
+ * @param isLostPages whether, under {@code os} and {@code interval}, a member loses unsynced writes without a reboot.
+ * @param isSickDisk whether disks hang during the faults and {@link SickMinority} runs afterwards.
+ * @param isUpgrade whether the cluster runs a rolling upgrade of a custom machine ({@link UpgradeUnderTest}).
+ * @param isPermanentKeys whether basic clients and floods write keys without a time to live. Only then do puts use the write buffer.
+ * @param volume each member's disk capacity in bytes, which a {@link VolumeFiller} fills; 0 for no limit. See {@link #hasVolume}.
+ * @param isSnapshotDamage whether a bit flips in a single node's newest snapshot while it has a fallback.
+ * @param isWindows whether disks follow the file rules of Windows. It is never drawn at random; only a {@link Reduction} sets it.
  */
 record Variant(
     boolean isSingleNode,
@@ -51,12 +51,17 @@ record Variant(
             false);
     }
 
-    /** A volume this small needs the scaled thresholds that come with drawn settings, and a state that is small without the filler's rows. */
+    /**
+     * Returns true if this run fills a small volume. That requires the scaled-down thresholds of randomized settings, and an otherwise small state.
+     */
     boolean hasVolume() {
         return volume != 0 && settings != 0 && !isLargeState && !isUpgrade;
     }
 
-    /** Keeps the cost of a run level: drawn settings take more snapshots per second, and a single node gets all the steps. */
+    /**
+     * Shortens the fault phase so that all runs cost about the same. Randomized settings take more snapshots, and a single node gets all simulation
+     * steps.
+     */
     long shorten(final long durationNs) {
         return durationNs * (settings == 0 ? 5 : 4) / (isSingleNode ? 10 : 5);
     }

@@ -12,8 +12,9 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * A custom machine with two versions, for {@link UpgradeUnderTest}. A command starts with a counter's number and an amount; a query is the number.
- * Version 1 adds the amount; version 2 adds twice as much, and its upgrade converts the stored counters. Replies include the version.
+ * A state machine with two versions, used by {@link UpgradeUnderTest}. A command holds a counter's number and an amount, and a query holds only the
+ * number. Version 1 adds the amount. Version 2 adds twice the amount, and its upgrade converts the stored counters. Replies to commands include the
+ * version.
  */
 final class VersionedCounters implements StateMachine {
     static final int COUNTERS = 40;
@@ -26,7 +27,7 @@ final class VersionedCounters implements StateMachine {
     private BTree counters;
     private int stateVersion;
 
-    /** @param version that this code implements. */
+    /** @param version the machine version that this instance implements. */
     VersionedCounters(final int version) {
         this.version = version;
     }

@@ -18,24 +18,24 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * A client that writes until volumes of a fixed size are full and its writes are refused, then deletes most of its rows and writes again. It begins
- * during the faults; {@link FullVolumeChecker} makes it finish. Owner: one thread.
+ * A client that writes until the fixed-size volumes are full and its writes are rejected, then deletes most of its rows and writes again. It starts
+ * during the faults, and {@link FullVolumeChecker} runs it to completion. Single-threaded.
  */
 final class VolumeFiller implements ReplyHandler {
     private static final int WINDOW = 4;
     private static final int ROWS_PER_BATCH = 7;
-    /** Writes that are refused for this long are not just waiting for a snapshot. */
+    /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
     private static final long REFUSED_NS = 200 * Timeline.MS;
     private static final long FULL_MAX_NS = 800 * Timeline.MS;
     private static final long BACKOFF_NS = 10 * Timeline.MS;
-    /** During the faults, a leader that does not answer for this long is left. */
+    /** If the leader does not reply for this long and another leader exists, the filler reconnects. */
     private static final long PATIENCE_NS = 500 * Timeline.MS;
-    /** The first of so many rows, or a run of them, is not deleted. */
+    /** One in this many runs of rows is kept when the others are deleted. */
     private static final int KEPT_ONE_OF = 10;
-    /** Of the deleted rows, one of so many must fit again. */
+    /** After the deletes, the filler must be able to write one row for every this many rows that it had stored. */
     private static final int REWRITTEN_ONE_OF = 5;
 
-    /** In this order. */
+    /** The filler's phases, in the order in which they occur. */
     enum Phase {
         FILLING,
         FULL,
@@ -44,7 +44,7 @@ final class VolumeFiller implements ReplyHandler {
         DONE
     }
 
-    /** A put of {@code count} rows whose versions are consecutive, or with version {@link Payloads#ABSENT} their deletion. */
+    /** A put of {@code count} consecutive rows with consecutive versions. If the version is {@link Payloads#ABSENT}, the rows are deleted instead. */
     private record Request(int first, int count, int version) {
         boolean isDelete() {
             return version == Payloads.ABSENT;
@@ -87,12 +87,12 @@ final class VolumeFiller implements ReplyHandler {
         return phase;
     }
 
-    /** Grows with every acknowledgement and phase. */
+    /** Returns a counter that increases with every acknowledged request and phase change, for detecting stalls. */
     long progressCount() {
         return progressCount;
     }
 
-    /** Sends what is due and takes the answers. */
+    /** Sends the requests that are due and polls for replies. */
     void step() {
         if (phase == Phase.DONE || !connect()) {
             return;
@@ -129,7 +129,10 @@ final class VolumeFiller implements ReplyHandler {
         return link != null && member.isAwake();
     }
 
-    /** Only where another member leads too: repeated writes could pile up faster than a member with a tiny cache applies them. */
+    /**
+     * Returns true if the leader is silent and another member also leads. Retrying sooner could pile up writes faster than a member with a tiny cache
+     * applies them.
+     */
     private boolean isImpatient() {
         return timeline.nowNs() - answeredNs > PATIENCE_NS &&
             members.stream().anyMatch(other -> other != member && other.isUp() && other.engine().isLeader());
@@ -144,7 +147,7 @@ final class VolumeFiller implements ReplyHandler {
         inFlight.clear();
     }
 
-    /** Some writes replace old rows, so that old files keep only a part of their pages. */
+    /** Builds the next put. Some puts overwrite old rows, so that old snapshot files become partly obsolete. */
     private Request nextPut() {
         final int count = random.nextInt(8) == 0 ? 1 : ROWS_PER_BATCH;
         final boolean isOverwrite = phase != Phase.WRITING_AGAIN && rowCount > count && random.nextInt(5) == 0;
@@ -196,7 +199,7 @@ final class VolumeFiller implements ReplyHandler {
         final long correlationId, final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {
         final Request request = inFlight.remove(correlationId);
         answeredNs = timeline.nowNs();
-        // A delete of an absent key has a positive status.
+        // Only a negative status is a failure; deleting an absent key returns a positive one.
         if (status < 0) {
             onFailed(request, status);
             return;
@@ -217,14 +220,15 @@ final class VolumeFiller implements ReplyHandler {
         lastStatus = status;
         dueNs = timeline.nowNs() + BACKOFF_NS;
         if (request.isDelete()) {
-            // A cluster that loses a founder before its first leader has heard from all stays at feature level 0, without ranges in batches.
+            // Fall back to single deletes. Range deletes are unsupported at feature level 0, where a cluster stays if it loses an initial member
+            // before its leader has heard from all.
             isDeletingRanges &= status != ReplyStatus.UNSUPPORTED;
             deletions.add(request);
         } else if (status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
             for (int i = 0; i < request.count(); i++) {
                 rows.onRefused(request.version() + i);
             }
-            // A volume that the faults have filled has room again later.
+            // Ignore rejections caused by an injected full-disk fault, because that space comes back later.
             final boolean isFilledHere = status == ReplyStatus.NO_SPACE && members.stream().noneMatch(SimulatedMember::isFull);
             refusedSinceNs = isFilledHere ? Math.min(refusedSinceNs, timeline.nowNs()) : Long.MAX_VALUE;
         }
@@ -236,7 +240,7 @@ final class VolumeFiller implements ReplyHandler {
             fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
             enter(Phase.FULL, Coverage.Event.VOLUME_FULL);
         } else if (phase == Phase.FILLING && rows.acknowledgedBytes() > cluster.mix.variant().volume()) {
-            // The operator has added space.
+            // More was written than the volume could hold, so the simulated operator has added space. Stop filling.
             phase = Phase.FULL;
         } else if (phase == Phase.FULL && nowNs >= fullUntilNs && inFlight.isEmpty()) {
             planDeletions();
@@ -257,7 +261,7 @@ final class VolumeFiller implements ReplyHandler {
         timeline.event("the volume filler is " + this);
     }
 
-    /** In runs of one length, which leave either scattered rows or a few blocks. */
+    /** Queues the deletion of nine tenths of the rows in runs of equal length, which leaves either scattered rows or a few blocks. */
     private void planDeletions() {
         final int[] lengths = {1, 4, 16, 16};
         final int length = lengths[random.nextInt(lengths.length)];

@@ -7,17 +7,17 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What the rows of a {@link VolumeFiller} must hold: the last acknowledged version, or one whose outcome is unknown, and never one that was refused.
- * Owner: one thread.
+ * Tracks the expected rows of a {@link VolumeFiller}. Each row must hold its last acknowledged version or one with an unknown outcome, and never a
+ * rejected one. Single-threaded.
  */
 final class VolumeRows {
     static final int VALUE_BYTES = 440;
     private static final int FIRST_NUMBER = 100_000;
-    /** One row of so many is compressible. */
+    /** One in this many rows has a compressible value. */
     private static final int COMPRESSIBLE_ONE_OF = 4;
 
     private final Map<Integer, Integer> acknowledged = new HashMap<>();
-    /** The row of each write without an answer, by its version. It may still take effect after later writes and deletes. */
+    /** Maps the version of each unanswered write to its row. Such a write may still take effect after later writes and deletes. */
     private final Map<Integer, Integer> unknown = new HashMap<>();
     private int lastVersion;
 
@@ -29,7 +29,7 @@ final class VolumeRows {
         return Payloads.value(row, version, VALUE_BYTES, row % COMPRESSIBLE_ONE_OF == 0);
     }
 
-    /** @return the version of a write that is about to be sent. */
+    /** Records a write that is about to be sent, and returns its version. */
     int onSent(final int row) {
         unknown.put(++lastVersion, row);
         return lastVersion;
@@ -51,7 +51,7 @@ final class VolumeRows {
         return (long)acknowledged.size() * VALUE_BYTES;
     }
 
-    /** @return the rows that may be stored, in order. */
+    /** Returns the numbers of all rows that may exist in the store, in ascending order. */
     SortedSet<Integer> written() {
         final SortedSet<Integer> written = new TreeSet<>(acknowledged.keySet());
         written.addAll(unknown.values());

@@ -4,60 +4,54 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * What one simulated client asks, and what it makes of the answers. The client takes care of leaders, sessions and retries. Owner: one thread.
+ * Generates the operations of one simulated client and checks their replies. The client itself handles leaders, sessions and retries.
+ * Single-threaded.
  */
 interface Workload {
     /**
-     * Draw the next operation. It begins now.
+     * Chooses the next operation, whose invocation time is now.
      *
-     * @param life of the client, which begins anew after its crash and after its session has expired.
+     * @param life the client's incarnation number, which increases after a client crash or a session expiry.
      */
     void next(int life);
 
-    /** @return true where the operation that was drawn changes nothing, and is asked outside of the session. */
+    /** Returns true if the current operation is read-only. Queries are sent outside the session. */
     boolean isQuery();
 
-    /** @return length of the operation that was drawn, encoded from the beginning of the buffer. */
+    /** Encodes the current operation at the start of the buffer, and returns its length. */
     int encode(MutableDirectBuffer buffer);
 
     /**
-     * The operation was answered.
+     * Handles the reply to the current operation.
      *
-     * @param index  that the answer is of.
-     * @param status not one that says that the operation was not tried.
-     * @param buffer of which {@code length} bytes at {@code offset} are the answer.
-     * @param offset of the answer.
-     * @param length of the answer.
+     * @param index the log index that the reply refers to.
+     * @param status the reply's status. The client handles retryable statuses itself and never passes them here.
      */
     void onAnswer(long index, int status, DirectBuffer buffer, int offset, int length);
 
     /**
-     * What to ask right behind the operation, on the same connection and without waiting for its answer: what was sent first takes effect first.
+     * Encodes a query to pipeline after the current command on the same connection. The query must observe the command's effect.
      *
-     * @param buffer takes the query.
-     * @return its length, 0 for none.
+     * @return the query's length, or 0 to send none.
      */
     default int encodeReadBack(final MutableDirectBuffer buffer) {
         return 0;
     }
 
     /**
-     * That was answered, before or after the operation.
+     * Handles the reply to the pipelined query, which may arrive before or after the command's reply.
      *
-     * @param status below zero where it was refused.
-     * @param buffer of which {@code length} bytes at {@code offset} are the answer.
-     * @param offset of the answer.
-     * @param length of the answer.
+     * @param status negative if the query was rejected.
      */
     default void onReadBack(final int status, final DirectBuffer buffer, final int offset, final int length) {
-        // Nothing was asked.
+        // By default no query is pipelined.
     }
 
-    /** It was asked, and nobody will ever know what became of it. */
+    /** Reports that the current operation was sent but its outcome will never be known. */
     void onUnknown();
 
-    /** The cluster was restored from a backup, so what was acknowledged since may be gone. */
+    /** Reports that the cluster was restored from a backup, so writes acknowledged after that backup may be lost. */
     default void onRestored() {
-        // Most workloads remember nothing.
+        // Most workloads keep no state that a restore invalidates.
     }
 }
