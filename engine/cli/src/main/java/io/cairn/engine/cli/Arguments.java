@@ -14,11 +14,12 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * The words of a command line as the bytes that were typed. Java decodes them by the locale before {@code main} sees them, and what that does not
- * know (all but ASCII where none is set) becomes one and the same character: two keys would be one. So they are read where the system has them.
+ * Recovers the exact bytes of the command-line arguments. The JVM decodes arguments by the locale before {@code main} runs, and replaces every
+ * undecodable byte with the same character, so two different keys could become equal. This class reads the raw bytes from {@code /proc/self/cmdline}
+ * instead.
  *
- * <p>A word is UTF-8. A byte of it that is none becomes a low surrogate that stands alone, U+DC80 to U+DCFF, which no text has: {@link #bytes} gives
- * back what was typed, whatever it was. Where the locale has a charset of its own, such as ISO-8859-1, words are text in that one.
+ * <p>Arguments are decoded as UTF-8. An invalid byte becomes a lone low surrogate from U+DC80 to U+DCFF, which valid text never contains, so
+ * {@link #bytes} can restore the original bytes. If the locale has another charset, such as ISO-8859-1, the JVM's decoding is kept.
  */
 final class Arguments {
     private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
@@ -28,12 +29,7 @@ final class Arguments {
     private Arguments() {
     }
 
-    /**
-     * The words as they were typed.
-     *
-     * @param decoded as Java gives them.
-     * @return the same words; those that were given where the system does not say more.
-     */
+    /** Returns the arguments decoded losslessly from their raw bytes, or the JVM's own decoding if the raw bytes are unavailable. */
     static String[] asTyped(final String[] decoded) {
         final Charset charset = charset();
         if (!StandardCharsets.UTF_8.equals(charset) && !StandardCharsets.US_ASCII.equals(charset)) {
@@ -56,12 +52,11 @@ final class Arguments {
     }
 
     /**
-     * The last words of a command line, each of which ends with a zero.
+     * Extracts the program's arguments from the end of a NUL-separated process command line.
      *
-     * @param commandLine of the process, the flags of the JVM among it.
-     * @param decoded     what Java made of the last ones.
-     * @param charset     by which it did.
-     * @return the words; those that were given where they do not fit, so that nothing is made up.
+     * @param commandLine the raw command line, including the JVM's own flags.
+     * @param decoded the arguments as the JVM decoded them with {@code charset}.
+     * @return the losslessly decoded arguments, or {@code decoded} if the raw bytes do not match it.
      */
     static String[] last(final byte[] commandLine, final String[] decoded, final Charset charset) {
         final String[] words = new String[decoded.length];
@@ -80,11 +75,7 @@ final class Arguments {
         return words;
     }
 
-    /**
-     * Bytes as a word.
-     *
-     * @return what {@link #bytes} turns into the same.
-     */
+    /** Decodes bytes as UTF-8, escaping invalid bytes so that {@link #bytes} can reverse the conversion. */
     static String text(final byte[] bytes) {
         final CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         final ByteBuffer source = ByteBuffer.wrap(bytes);
@@ -97,11 +88,7 @@ final class Arguments {
         return target.flip().toString();
     }
 
-    /**
-     * The bytes of a word.
-     *
-     * @param word or a part of one.
-     */
+    /** Returns the original bytes of an argument, or of a substring of one. */
     static byte[] bytes(final String word) {
         if (isText(word)) {
             return word.getBytes(StandardCharsets.UTF_8);
@@ -119,7 +106,7 @@ final class Arguments {
         return bytes.toByteArray();
     }
 
-    /** @return whether it was typed in UTF-8. */
+    /** Returns true if the argument was valid UTF-8. */
     static boolean isText(final String word) {
         for (int i = 0; i < word.length(); i++) {
             if (isForeign(word, i)) {
@@ -134,7 +121,7 @@ final class Arguments {
         return c >= (FOREIGN | 0x80) && c <= (FOREIGN | 0xFF) && (i == 0 || !Character.isHighSurrogate(word.charAt(i - 1)));
     }
 
-    /** @return the word with {@code \xNN} for what is no text, for a message. */
+    /** Formats an argument for a message, showing bytes that are not valid UTF-8 as {@code \xNN}. */
     static String shown(final String word) {
         if (isText(word)) {
             return word;
@@ -147,9 +134,9 @@ final class Arguments {
     }
 
     /**
-     * The file of that name.
+     * Converts an argument to a path.
      *
-     * @throws CliFailure where Java cannot name the file.
+     * @throws CliFailure if the JVM cannot represent the file name.
      */
     static Path path(final String word) {
         try {
@@ -159,7 +146,7 @@ final class Arguments {
         }
     }
 
-    /** @return why no file has that name here, and what to do. */
+    /** Returns a message that explains why the file name is invalid and how to fix it. */
     static String unnamed(final InvalidPathException ex) {
         final String name = ex.getInput();
         final String reason = name.indexOf(0) >= 0 ? "a file name cannot contain a NUL character; use another name" :

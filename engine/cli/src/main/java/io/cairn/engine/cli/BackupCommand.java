@@ -26,9 +26,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * {@code cairn backup}: copies the state of a node or cluster while it runs.
- */
+/** Implements {@code cairn backup}, which backs up a cluster or a running or stopped node. */
 @Command(
     name = "backup",
     description = "Backs up a cluster, or a running or stopped node. Only what is new is copied; what is reused is verified.",
@@ -130,7 +128,7 @@ final class BackupCommand implements Runnable {
         return snapshotDir == null ? backup.take(snapshots) : backup.take(argument.directory(), snapshotDir);
     }
 
-    /** The counters of a running member show that it is partitioned or was removed. */
+    /** Refuses to back up a running member whose counters show no leader, because it may be partitioned or removed and therefore stale. */
     private static void checkFollowsLeader(final Path dir) {
         final Path file = dir.resolve(ConfigKeys.COUNTERS_FILE.defaultValue());
         if (Files.exists(dir.resolve(BootstrapFile.FILE_NAME)) && Files.exists(file) && new MappedStorageIo().lockHolder(dir) != null) {

@@ -15,16 +15,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/**
- * One line of {@code kv batch}: what it asks, where it stands, and its answer. Owned by the thread that runs the batch.
- */
+/** One input line of {@code kv batch}, with its encoded request, its progress and its response. Used only by the thread that runs the batch. */
 final class BatchLine {
-    /** Where a line stands. */
+    /** The progress of a line's request. */
     enum State {
         QUEUED, SENT, ANSWERED
     }
 
-    /** What a line asks. */
+    /** The operation that a line requests, with its minimum and maximum number of arguments. */
     enum Verb {
         PUT(true, 2, 2), GET(false, 1, 1), DEL(true, 1, 1), CAS(true, 3, 3), INCR(true, 1, 2), SCAN(false, 1, 2), NONE(false, 0, 0);
 
@@ -64,12 +62,7 @@ final class BatchLine {
         this.verb = verb;
     }
 
-    /**
-     * Reads a line.
-     *
-     * @param line          without its end.
-     * @return the line; answered already where it is wrong by itself.
-     */
+    /** Parses a line, given without its line terminator. An invalid line is returned already answered with an error. */
     static BatchLine parse(final byte[] line, final int valueBytesMax) {
         int verbEnd = 0;
         while (verbEnd < line.length && line[verbEnd] != '\t') {
@@ -151,9 +144,9 @@ final class BatchLine {
     }
 
     /**
-     * It was refused, but its serial must be taken, so that serials follow from the lines alone: a command takes it that changes nothing and whose
-     * outcome is one that no other command of a batch has. Whoever sends the line again after a crash then learns from it that the line did not
-     * take effect; and where the line had taken effect before this refusal, the session gives its first outcome instead.
+     * Replaces a rejected write with a no-op that consumes its sequence number, so that sequence numbers depend only on the input lines. The no-op
+     * deletes from a nonexistent table, which gives a status that no other batch command has. If the line is resent after a crash, that status shows
+     * that it had no effect. If the line had already taken effect before the rejection, the session returns its original result instead.
      */
     void takeSerialOnly() {
         takesSerialOnly = true;
@@ -163,7 +156,7 @@ final class BatchLine {
         state = State.QUEUED;
     }
 
-    /** Take the engine's answer. */
+    /** Converts the engine's reply into this line's response. */
     void onReply(final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {
         if (takesSerialOnly && (isWrongByItself || status == ApplyStatus.UNKNOWN_TABLE)) {
             state = State.ANSWERED;
@@ -202,7 +195,7 @@ final class BatchLine {
         }
     }
 
-    /** Rows that do not fit one reply come in several: the line goes back into the queue for the rest. */
+    /** Collects the rows of one scan reply. If more rows remain, queues the line again to fetch the next page. */
     private void takeRows() {
         if (rowFields == null) {
             rowFields = new ByteArrayOutputStream(1024);
@@ -244,18 +237,18 @@ final class BatchLine {
         answer("UNKNOWN\tserial=" + serial);
     }
 
-    /** @return whether the answer is ERR or UNKNOWN. */
+    /** Returns true if the response is ERR or UNKNOWN. */
     boolean isFailure() {
         final byte[] bytes = answer.toByteArray();
         return bytes.length > 3 && (bytes[0] == 'E' || bytes[0] == 'U');
     }
 
-    /** @return the answer, without an end of line. */
+    /** Returns the response, without a line terminator. */
     ByteArrayOutputStream answer() {
         return answer;
     }
 
-    /** @return whether it takes a serial. */
+    /** Returns true if the line is a write, which consumes a sequence number of the session. */
     boolean writes() {
         return verb.writes;
     }

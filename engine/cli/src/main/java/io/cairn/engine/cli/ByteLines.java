@@ -5,27 +5,26 @@ import java.io.InputStream;
 import java.util.Arrays;
 
 /**
- * Reads lines as the bytes they are, without an encoding. A line that has arrived is handed out at once, however the rest trickles in. One thread.
+ * Splits a stream into lines of raw bytes, without decoding them. Each line is returned as soon as it has arrived. Not thread-safe.
  *
- * <p>A carriage return in front of a line feed is part of the line's end where all lines that are here when the first is read have one, as Windows
- * writes them. A line without one behind that is an error: what was read would have another meaning. Where the first line has none, or not all have
- * one, it is part of the line.
+ * <p>By default, CRLF is treated as the line terminator if all lines buffered at the first read end with it. A later line with a bare LF is then an
+ * error, because the earlier lines may have been misread. Otherwise a carriage return is part of the line's data.
  */
 final class ByteLines implements AutoCloseable {
-    /** Longest line in bytes: any command with keys and values within their limits, escaped throughout, fits. */
+    /** The maximum line length in bytes. It fits any command with valid key and value sizes, even if every byte is escaped. */
     static final int LINE_BYTES_MAX = 128 << 20;
 
     private static final int INITIAL_BYTES = 256 * 1024;
 
-    /** How lines end. */
+    /** The line terminator to expect. */
     enum Ends {
-        /** By what the first lines show. */
+        /** Detect LF or CRLF from the first lines. */
         AUTO,
-        /** With a line feed; a carriage return is part of the line. */
+        /** A line feed ends a line, and a carriage return is data. */
         LF,
-        /** With a line feed, and the carriage return before it, if there is one. */
+        /** A line feed ends a line, and a carriage return before it is removed. */
         CRLF,
-        /** With a carriage return. */
+        /** A carriage return ends a line. */
         CR
     }
 
@@ -44,27 +43,23 @@ final class ByteLines implements AutoCloseable {
     private Runnable beforeWaiting = () -> {
     };
 
-    /** Over a stream, which is read ahead and closed with this. */
+    /** Creates a reader that buffers the stream, and closes the stream when it is closed. */
     ByteLines(final InputStream source, final Ends ends) {
         this.source = source;
         this.ends = ends;
         leavesReturns = ends == Ends.CRLF;
     }
 
-    /**
-     * Be told when the lines that have arrived are used up and more are waited for, as it may happen where they come through a pipe.
-     *
-     * @param task to run on the thread that reads, before it waits.
-     */
+    /** Sets a task that the reading thread runs just before it blocks for more input, for example from a pipe. */
     void beforeWaiting(final Runnable task) {
         beforeWaiting = task;
     }
 
     /**
-     * Move to the next line.
+     * Advances to the next line. The last line needs no terminator.
      *
-     * @return false at the end of the input; a last line without its end counts.
-     * @throws IOException when the source fails, or a line is longer than {@link #LINE_BYTES_MAX}.
+     * @return false at the end of the input.
+     * @throws IOException if reading fails, the line terminators are ambiguous, or a line exceeds {@link #LINE_BYTES_MAX}.
      */
     boolean next() throws IOException {
         final byte last = (byte)(ends == Ends.CR ? '\r' : '\n');
@@ -84,7 +79,7 @@ final class ByteLines implements AutoCloseable {
             }
             final int count = source.read(buffer, limit, buffer.length - limit);
             if (count < 0) {
-                // A terminal reports the end only once.
+                // Remember the end of input, because a terminal reports it only once.
                 isExhausted = true;
                 checkWhole();
                 return limit > position && take(limit, limit);
@@ -131,7 +126,7 @@ final class ByteLines implements AutoCloseable {
         return true;
     }
 
-    /** One line is all there is: does it hold others, as old Macintosh programs end them? */
+    /** Throws if the input has no line feed but seems to contain several rows separated by carriage returns, as classic Mac OS wrote them. */
     private void checkWhole() throws IOException {
         if (number > 0 || ends != Ends.AUTO) {
             return;
@@ -152,7 +147,7 @@ final class ByteLines implements AutoCloseable {
         }
     }
 
-    /** @return how far the bytes moved towards the front. */
+    /** Compacts or grows the buffer. Returns how many bytes its contents moved towards the front. */
     private int makeRoom() throws IOException {
         final int moved = position;
         if (moved > 0) {
@@ -168,42 +163,42 @@ final class ByteLines implements AutoCloseable {
         return moved;
     }
 
-    /** @return how many lines ended with a carriage return that is part of them, though nobody said so. */
+    /** Returns how many lines ended with a carriage return that auto-detection kept as data. */
     long returnsCount() {
         return returnsCount;
     }
 
-    /** @return the number of the first of those. */
+    /** Returns the number of the first line whose trailing carriage return was kept as data. */
     long firstReturn() {
         return firstReturn;
     }
 
-    /** @return how far the array is filled, this line and what was read ahead. */
+    /** Returns the end of the valid bytes in the buffer, including bytes read ahead of the current line. */
     int limit() {
         return limit;
     }
 
-    /** @return array that holds the line, until the next one. */
+    /** Returns the buffer that holds the current line. It is valid only until the next call of {@link #next}. */
     byte[] buffer() {
         return buffer;
     }
 
-    /** @return offset of the line. */
+    /** Returns the offset of the current line in the buffer. */
     int offset() {
         return start;
     }
 
-    /** @return length of the line in bytes, without its end. */
+    /** Returns the length of the current line in bytes, without its terminator. */
     int length() {
         return end - start;
     }
 
-    /** @return number of the line, from 1. */
+    /** Returns the number of the current line, starting at 1. */
     long number() {
         return number;
     }
 
-    /** @return a copy of the line. */
+    /** Returns a copy of the current line. */
     byte[] toArray() {
         return Arrays.copyOfRange(buffer, start, end);
     }

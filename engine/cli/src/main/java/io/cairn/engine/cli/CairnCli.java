@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The entry point {@code cairn}. It keeps what every command promises: exit code 0, 1 or 2; one line on standard error with each of the latter two,
- * never a stack trace; options of a group before and after the subcommand (they are declared with inherited scope).
+ * The entry point of the {@code cairn} program. It enforces the conventions of all commands: the exit code is 0, 1 or 2, and a failure prints one
+ * line to standard error instead of a stack trace. A group's options are inherited, so they may appear before or after the subcommand.
  */
 public final class CairnCli {
     private static final int OUTPUT_BUFFER_BYTES = 64 * 1024;
@@ -28,20 +28,23 @@ public final class CairnCli {
     private CairnCli() {
     }
 
-    /** Run and exit. */
+    /** Runs the command and exits the process with its exit code. */
     public static void main(final String[] arguments) {
         final OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_BYTES);
         final Console console = new Console(System.in, out, System.err, isTerminal(STANDARD_ERROR));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(console), "cairn-signal"));
         final int code = run(console, Arguments.asTyped(arguments));
         console.interruption().over();
-        // After a signal the JVM is exiting already. A second exit, just after the hooks have ended, would replace the signal's code.
+        // After a signal the JVM is already exiting. Calling exit again just after the shutdown hooks finish would replace the signal's exit code.
         if (!console.interruption().isRequested()) {
             System.exit(code);
         }
     }
 
-    /** The exit code is that of the signal, whatever the command made of it; but for one that runs until a signal ends it. */
+    /**
+     * Stops the running command on SIGINT or SIGTERM. The process exits with the signal's code, except that a command that runs until signalled exits
+     * with 0.
+     */
     private static void onSignal(final Console console) {
         if (console.interruption().request() && !console.hasFailed()) {
             if (console.interruption().isInOrder()) {
@@ -51,10 +54,13 @@ public final class CairnCli {
         }
     }
 
-    /** Not by {@code System.console()}: that looks at standard input and output, and as of Java 22 it exists in any case. */
+    /**
+     * Returns true if the file is a terminal. {@code System.console()} is unsuitable on Linux: it tests standard input and output, and from Java 22
+     * it may exist without a terminal.
+     */
     private static boolean isTerminal(final Path file) {
         if (!OperatingSystem.CURRENT.hasLinuxInterfaces()) {
-            // The best guess without /proc.
+            // Without /proc, System.console() is the best available guess.
             return System.console() != null;
         }
         try {
@@ -64,14 +70,14 @@ public final class CairnCli {
         }
     }
 
-    /** Run without exiting. */
+    /** Runs a command and returns its exit code, without exiting the process. */
     static int run(final Console console, final String... arguments) {
         int code;
         EventLines.hide();
         try {
             code = commandLine(console).execute(arguments);
         } catch (final Throwable ex) {
-            // What is no exception (no memory, a class that is missing) is not for the library to handle, nor for a person to see the trace of.
+            // Picocli does not handle errors such as OutOfMemoryError or a missing class. Report them in one line too.
             code = fail(console, ex);
         }
         console.out().flush();
@@ -86,7 +92,7 @@ public final class CairnCli {
     static CommandLine commandLine(final Console console) {
         return new CommandLine(new CairnCommand(console))
             .registerConverter(Path.class, CairnCli::path)
-            // What is typed is meant: a value that begins with @ is no file of arguments.
+            // Take arguments literally: a key or value that starts with @ must not be expanded as an argument file.
             .setExpandAtFiles(false)
             .setOut(console.out())
             .setErr(console.err())

@@ -4,9 +4,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/**
- * The root of the command line: what every command shares.
- */
+/** The top-level {@code cairn} command. It holds the console and the options that all subcommands share. */
 @Command(
     name = "cairn",
     description = "Runs, inspects and tunes Cairn, a log-structured storage engine.",
@@ -38,16 +36,11 @@ public final class CairnCommand {
         this.console = console;
     }
 
-    /** Where to write. */
     public Console console() {
         return console;
     }
 
-    /**
-     * Whether the answer is for a machine.
-     *
-     * @return true with {@code --json}.
-     */
+    /** Returns true if {@code --json} was given, so the output must be machine-readable. */
     public boolean isJson() {
         return json;
     }

@@ -2,9 +2,7 @@ package io.cairn.engine.cli;
 
 import picocli.CommandLine.IVersionProvider;
 
-/**
- * The version from the jar's manifest.
- */
+/** Provides the output of {@code --version}, reading Cairn's version from the jar's manifest. */
 final class CairnVersion implements IVersionProvider {
     @Override
     public String[] getVersion() {

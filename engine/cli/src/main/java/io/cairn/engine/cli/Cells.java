@@ -5,19 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The cells of a row as spreadsheets save them: between separators, in quotes where they hold one, an end of line or a quote, which is doubled then.
- * One thread.
+ * Parses CSV or TSV rows as spreadsheets save them. A cell is quoted if it contains a separator, a line break or a quote, and quotes inside it are
+ * doubled. Not thread-safe.
  */
 final class Cells {
-    /** What stands between cells. */
+    /** The character that separates cells. */
     enum Separator {
-        /** A tab. */
         TAB('\t'),
-        /** A comma. */
         COMMA(','),
-        /** A semicolon. */
         SEMICOLON(';'),
-        /** A tab between key and value, and quotes that are part of them. */
+        /** Disables cell parsing: a tab separates key and value, and quotes are ordinary data. */
         NONE('\t');
 
         private final char character;
@@ -41,12 +38,7 @@ final class Cells {
         this.separator = separator.character();
     }
 
-    /**
-     * Takes a line.
-     *
-     * @param length of it, without its end.
-     * @return whether the row is whole; otherwise a cell goes on in the next line.
-     */
+    /** Parses one line, given without its terminator. Returns true if the row is complete, or false if a quoted cell continues on the next line. */
     boolean add(final byte[] source, final int offset, final int length) {
         if (isWhole) {
             cells.clear();
@@ -86,12 +78,12 @@ final class Cells {
         cell.reset();
     }
 
-    /** @return whether the last row ended. */
+    /** Returns true if the last row is complete, meaning that no quoted cell is still open. */
     boolean isWhole() {
         return isWhole;
     }
 
-    /** @return how many cells there are, those without content at the end left out. */
+    /** Returns the number of cells in the row, ignoring trailing empty cells. */
     int count() {
         int count = cells.size();
         while (count > 0 && cells.get(count - 1).length == 0) {
@@ -100,7 +92,7 @@ final class Cells {
         return count;
     }
 
-    /** @return the content of a cell, none where there is no such cell. */
+    /** Returns the contents of a cell, or an empty array if the row has no such cell. */
     byte[] get(final int number) {
         return number < cells.size() ? cells.get(number) : new byte[0];
     }

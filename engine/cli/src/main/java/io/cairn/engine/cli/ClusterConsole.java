@@ -26,9 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/**
- * A cluster, asked over the network: who its members are, and what the leader is to do. One thread.
- */
+/** An administrative client for a cluster. It discovers the members, queries their status, and sends requests to the leader. Not thread-safe. */
 final class ClusterConsole implements AutoCloseable {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(2);
@@ -36,17 +34,17 @@ final class ClusterConsole implements AutoCloseable {
     private final CairnClient client;
     private final List<String> targets;
     private final long deadlineNs;
-    /** After this a member that has not answered counts as absent. */
+    /** How long to wait for a member's status before the member is considered unreachable. */
     private final long lookNs;
 
     /**
-     * A member as it was found.
+     * The result of querying one member's status.
      *
-     * @param id       −1 where it is not known.
-     * @param endpoint HOST:PORT.
-     * @param status   null where it did not answer.
-     * @param absence  why not; empty where it did.
-     * @param properties as of {@link AdminReply#properties()}.
+     * @param id the member's id, or -1 if it is unknown.
+     * @param endpoint the member's address as HOST:PORT.
+     * @param status null if the member did not respond.
+     * @param absence the reason why the member did not respond; empty if it did.
+     * @param properties the member's {@link AdminReply#properties()}.
      */
     record Found(int id, String endpoint, MemberStatus status, String absence, Map<String, String> properties) {
         static Found absent(final int id, final String endpoint, final Object reason) {
@@ -55,13 +53,13 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /**
-     * What was found of the whole cluster.
+     * The result of querying all members of a cluster.
      *
-     * @param members by id; those whose id nobody knows come last.
-     * @param conflict says which clusters the named endpoints belong to, if to more than one; otherwise null.
+     * @param members the members ordered by id, followed by those whose id is unknown.
+     * @param conflict an error message if the given endpoints belong to different clusters; otherwise null.
      */
     record View(List<Found> members, String conflict) {
-        /** @return the member that leads in the highest term, or null. */
+        /** Returns the leader with the highest term, or null if no member reports that it is the leader. */
         Found leader() {
             Found leader = null;
             for (final Found member : members) {
@@ -73,12 +71,12 @@ final class ClusterConsole implements AutoCloseable {
             return leader;
         }
 
-        /** @return why nobody answered; null where somebody did. */
+        /** Returns the reason why no member responded, or null if at least one did. */
         String absence() {
             return members.stream().anyMatch(member -> member.status() != null) ? null : members.get(0).absence();
         }
 
-        /** @return what the newest configuration that anybody knows says; null where nobody answered. */
+        /** Returns the leader's configuration, or else that of the member with the highest commit index. Returns null if no member responded. */
         ClusterConfiguration configuration() {
             final Found leader = leader();
             MemberStatus best = leader == null ? null : leader.status();
@@ -114,7 +112,7 @@ final class ClusterConsole implements AutoCloseable {
         LockSupport.parkNanos(PAUSE_NS);
     }
 
-    /** Ask several at once. @return by endpoint: the reply, or the reason why there is none. */
+    /** Sends a request to several members in parallel. Maps each endpoint to its reply, or to a string that explains the failure. */
     private Map<String, Object> ask(final Set<String> endpoints, final AdminRequest request, final long atMostNs) {
         final Map<String, CompletableFuture<Object>> asked = new LinkedHashMap<>();
         final Duration patience = Duration.ofNanos(patienceNs(atMostNs));
@@ -131,8 +129,9 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /**
-     * @return as {@link #survey}.
-     * @throws CliFailure if the named endpoints belong to different clusters.
+     * Queries all members like {@link #survey}.
+     *
+     * @throws CliFailure if the given endpoints belong to different clusters.
      */
     View look() {
         final View view = survey();
@@ -142,7 +141,7 @@ final class ClusterConsole implements AutoCloseable {
         return view;
     }
 
-    /** @return every member that those who answer know of, and those that were named. A member of another cluster counts as absent. */
+    /** Queries the given endpoints and all other members that they know. A member of another cluster is reported as unreachable. */
     View survey() {
         final Map<String, Object> answers = new LinkedHashMap<>(ask(new LinkedHashSet<>(targets), AdminRequest.of(AdminRequest.STATUS), lookNs));
         final Map<String, Long> clusterIds = new LinkedHashMap<>();
@@ -178,14 +177,17 @@ final class ClusterConsole implements AutoCloseable {
         return answer instanceof AdminReply reply ? reply.status().configuration().clusterId() : 0;
     }
 
-    /** The cluster that is shown is only the one with the most answers. The other may have the only copy of the data. */
+    /**
+     * Replaces replies from other clusters with a warning. The cluster shown is merely the one with the most replies; another may have the only copy
+     * of the data.
+     */
     private static void excludeOtherClusters(final Map<String, Object> answers, final long clusterId) {
         answers.replaceAll((endpoint, answer) -> clusterId == 0 || clusterIdOf(answer) == 0 || clusterIdOf(answer) == clusterId ? answer :
             endpoint + " belongs to cluster " + Long.toHexString(clusterIdOf(answer)) + ", not to " + Long.toHexString(clusterId) +
                 ": check the endpoints and data directories, and keep all data until you know which cluster is current");
     }
 
-    /** Where the newest configuration says that members are. */
+    /** Returns the members' endpoints by id, according to the newest configuration among the replies. */
     private static Map<Integer, String> places(final Map<String, Object> answers) {
         MemberStatus best = null;
         for (final Object answer : answers.values()) {
@@ -208,14 +210,20 @@ final class ClusterConsole implements AutoCloseable {
         return places;
     }
 
-    /** As the other, with time left to look once more: a member that answers, and whom no leader speaks to, never gets to that entry. */
+    /**
+     * Collects the digests that arrive within half of the remaining time, which leaves time for another status query. A member that is cut off from
+     * the leader never reaches the digest's entry.
+     */
     Map<Integer, AdminReply> digestsInPassing(final View view) {
         final Map<Integer, AdminReply> digests = digests(view, (deadlineNs - System.nanoTime()) / 2);
         digests.values().removeIf(reply -> reply.code() != AdminReply.OK);
         return digests;
     }
 
-    /** The digest of every member at one and the same entry, which the leader logs for it. @return by id; empty without a leader. */
+    /**
+     * Returns each member's digest at one common log entry, which the leader appends for this purpose. The map is keyed by member id, and is empty if
+     * there is no leader.
+     */
     Map<Integer, AdminReply> digests(final View view) {
         final Map<Integer, AdminReply> digests = digests(view, Long.MAX_VALUE);
         for (final AdminReply reply : digests.values()) {
@@ -252,7 +260,7 @@ final class ClusterConsole implements AutoCloseable {
         return digests;
     }
 
-    /** Have the leader do something: looked for until there is one that does it, or refuses it for good. */
+    /** Sends a request to the leader, retrying until a leader completes it, rejects it permanently, or the timeout expires. */
     AdminReply lead(final AdminRequest request) {
         String reason = "no member answers";
         do {
@@ -281,7 +289,7 @@ final class ClusterConsole implements AutoCloseable {
         throw new CliFailure("no leader completed the request in time: " + reason);
     }
 
-    /** No other member or later attempt would answer differently. */
+    /** Fails immediately if permission was denied, because retrying or asking another member would not help. */
     private static void requirePermitted(final Object answer) {
         if (answer instanceof String text && text.startsWith(CloseReason.PERMISSION_DENIED_TEXT)) {
             throw new CliFailure(text);
@@ -292,7 +300,7 @@ final class ClusterConsole implements AutoCloseable {
         return member.status() == null ? member.absence() : member.status().notice();
     }
 
-    /** Nobody answers, and one says why it never will: a wrong secret. */
+    /** Fails immediately if no member responded and one rejected the connection, for example because of a wrong secret. */
     private View letIn(final View view) {
         if (client.refusal() != null && view.members().stream().allMatch(member -> member.status() == null)) {
             throw new CliFailure(client.refusal());
@@ -300,7 +308,7 @@ final class ClusterConsole implements AutoCloseable {
         return view;
     }
 
-    /** Look until something is so. @return whether it became so in time. */
+    /** Polls the cluster until the condition holds. Returns the matching view, or null on timeout. */
     View await(final Predicate<View> condition) {
         while (true) {
             final View view = letIn(look());
@@ -314,12 +322,12 @@ final class ClusterConsole implements AutoCloseable {
         }
     }
 
-    /** Ask one member for a snapshot. */
+    /** Requests a snapshot from each of the given members. */
     Map<String, Object> snapshot(final Set<String> endpoints) {
         return ask(endpoints, AdminRequest.of(AdminRequest.SNAPSHOT), Long.MAX_VALUE);
     }
 
-    /** @return the reply of one member, or the reason why there is none. */
+    /** Sends a request to one member. Returns its reply, or a string that explains the failure. */
     Object ask(final String endpoint, final AdminRequest request) {
         return ask(Set.of(endpoint), request, 4 * LOOK_NS).get(endpoint);
     }

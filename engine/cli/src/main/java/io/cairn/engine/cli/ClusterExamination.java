@@ -16,11 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Checks the network between this machine and each member of a cluster: reachability, path MTU and socket buffers. The paths between members are
- * covered by what the members report of themselves.
+ * Checks the network from this machine to each cluster member: reachability, path MTU and socket buffers. For the paths between members, it relies on
+ * the problems that the members report.
  */
 final class ClusterExamination {
-    /** The longest datagram that IPv4 carries over Ethernet without fragments. Longer ones are probed only if they are in use. */
+    /** The largest UDP payload that IPv4 carries over Ethernet without fragmentation. Larger sizes are probed only if they are configured. */
     private static final int ETHERNET_LENGTH = 1_472;
     private static final int MEMBER_PORTS = 3;
     private static final Executor THREAD_EACH = task -> new Thread(task, "cairn-doctor").start();
@@ -28,7 +28,7 @@ final class ClusterExamination {
     private final ClusterConsole console;
     private final int mtuLength;
 
-    /** @param mtuLength of this client, or {@link Datagrams#BY_NETWORK}. */
+    /** @param mtuLength this client's maximum UDP payload, or {@link Datagrams#BY_NETWORK}. */
     ClusterExamination(final ClusterConsole console, final int mtuLength) {
         this.console = console;
         this.mtuLength = mtuLength;
@@ -91,7 +91,10 @@ final class ClusterExamination {
             new Finding(name, member.absence(), "start it, and let UDP through to " + member.endpoint());
     }
 
-    /** The member sends this client no longer datagrams than the client sends, but other members get its full length. */
+    /**
+     * Probes the path MTU against both the client's and the member's datagram size. The member uses the client's size for this client, but its own
+     * size for other members.
+     */
     private static Finding pathMtu(final String check, final int clientLength, final PathProbe.Reply reply, final PathProbe probe)
         throws IOException {
         final int usedMax = Math.max(clientLength, reply.mtuLength());
@@ -117,7 +120,7 @@ final class ClusterExamination {
         return new Finding(check, buffers.toString(), buffers.isLimited() ? buffers.remedy() + " on " + where : null);
     }
 
-    /** Clients do not need these ports, so a closed one is no fault. */
+    /** Probes the ports that members use for each other. A closed port is not an error, because clients do not need these ports. */
     private static Finding memberPorts(final String check, final InetSocketAddress clientPort) throws IOException {
         final List<String> closed = new ArrayList<>();
         for (int port = clientPort.getPort() + 1; port <= clientPort.getPort() + MEMBER_PORTS; port++) {

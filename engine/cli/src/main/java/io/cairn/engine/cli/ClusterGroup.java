@@ -30,9 +30,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/**
- * {@code cairn cluster …}: the members of a cluster, asked and changed over the network.
- */
+/** Implements the {@code cairn cluster} commands, which inspect and change a cluster's membership. */
 @Command(
     name = "cluster",
     description = "Shows and changes the members of a cluster.",
@@ -77,7 +75,8 @@ final class ClusterGroup {
             throw refused(ex.getMessage());
         }
         final long limitNs = timeoutNs == null ? otherwiseNs : timeoutNs;
-        // A query asks up to four times. A change asks again and again, and must not wait long for a member that is down.
+        // A query takes up to four rounds, so each gets a quarter of the timeout. A change polls repeatedly, so it waits only briefly for a member
+        // that is down.
         return new ClusterConsole(cluster, connection, limitNs, otherwiseNs == LOOK_TIMEOUT_NS ? limitNs / 4 : 0);
     }
 
@@ -172,7 +171,7 @@ final class ClusterGroup {
         return edits;
     }
 
-    /** Done when every edit is in force and nothing of the change is left to do. */
+    /** Requests a membership change and waits until all edits are applied and the configuration is no longer joint or staging. */
     private void change(final List<AdminRequest.Edit> edits, final boolean force) {
         try (ClusterConsole console = open(CHANGE_TIMEOUT_NS)) {
             console.lead(AdminRequest.change(edits, force));
@@ -190,7 +189,7 @@ final class ClusterGroup {
         }
     }
 
-    /** @return -1 if the command line names no member. */
+    /** Parses a member id. Returns -1 if none was given. */
     private int id(final String member) {
         try {
             return member == null ? -1 : MemberList.id(member);

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** {@code cairn cluster status} and {@code cairn cluster digest}. One thread. */
+/** Implements {@code cairn cluster status} and {@code cairn cluster digest}. Not thread-safe. */
 final class ClusterInspection {
-    /** A digest reads the whole state, so a status includes it only if that takes no noticeable time. */
+    /** By default, the status includes digests only for states up to this size, because computing a digest reads the entire state. */
     private static final long DIGESTED_BYTES_MAX = 16 << 20;
 
     private final ClusterConsole console;
@@ -20,13 +20,17 @@ final class ClusterInspection {
         this.root = root;
     }
 
-    /** @param wantsDigests whatever the size of the state. */
+    /**
+     * Prints the status of every member.
+     *
+     * @param wantsDigests true to include digests even if the state is large.
+     */
     void status(final boolean wantsDigests) {
         ClusterConsole.View view = console.survey();
         Map<Integer, AdminReply> digests = Map.of();
         if (view.conflict() == null && view.leader() != null && (wantsDigests || isStateSmall(view))) {
             digests = console.digestsInPassing(view);
-            // The indices that are shown must not be older than the digests.
+            // Query again, so that the indexes shown are not older than the digests.
             view = console.survey();
         }
         if (root.isJson()) {
@@ -40,7 +44,10 @@ final class ClusterInspection {
         requireAnswer(view);
     }
 
-    /** The size is unknown on a member of an older release, and for a custom machine, which may have state outside its tables. */
+    /**
+     * Returns true if every member reports a small key-value state. The size is unknown for members of older releases, and for custom machines, which
+     * may keep state outside their tables.
+     */
     private static boolean isStateSmall(final ClusterConsole.View view) {
         return view.members().stream().filter(member -> member.status() != null).map(ClusterConsole.Found::properties).allMatch(properties ->
             MachineOptions.KEY_VALUE.equals(properties.get(AdminReply.MACHINE)) &&
@@ -53,7 +60,7 @@ final class ClusterInspection {
         }
     }
 
-    /** Succeeds only if every member of the configuration has returned the same digest. */
+    /** Prints every member's digest, and fails unless all members of the configuration return the same one. */
     void digest() {
         final ClusterConsole.View view = console.look();
         requireAnswer(view);

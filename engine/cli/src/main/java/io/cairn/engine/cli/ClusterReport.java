@@ -15,9 +15,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 
-/**
- * The state of a cluster, for a person and for a machine.
- */
+/** Formats the status of a cluster as a text table or as JSON. */
 final class ClusterReport {
     private static final String UNREACHABLE = "UNREACHABLE";
     private static final List<String> TITLES = List.of(
@@ -52,7 +50,7 @@ final class ClusterReport {
         return json.endObject().endObject().toString();
     }
 
-    /** @return by setting, then by member id: the values of the settings that are not equal on all members that report them. */
+    /** Returns the settings whose values differ between members, keyed by setting name and then by member id. */
     private static Map<String, Map<Integer, String>> differingSettings(final ClusterConsole.View view) {
         final Map<String, Map<Integer, String>> settings = new TreeMap<>();
         for (final ClusterConsole.Found member : view.members()) {
@@ -137,7 +135,7 @@ final class ClusterReport {
             machine(member));
     }
 
-    /** @return the name, the version in force, and the version that the member supports if that is another. */
+    /** Formats the state machine's name and active version, plus the version that the member supports if it differs. */
     private static String machine(final ClusterConsole.Found member) {
         final Long version = number(member, AdminReply.MACHINE_VERSION);
         final Long supported = number(member, AdminReply.MACHINE_VERSION_SUPPORTED);

@@ -21,9 +21,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * {@code cairn compact}: gives back the disk that deleted and overwritten data take.
- */
+/** Implements {@code cairn compact}, which frees the disk space used by deleted and overwritten data. */
 @Command(
     name = "compact",
     description = "Frees the disk that deleted and overwritten data take, in a data directory or on the members of a cluster.",
@@ -109,7 +107,7 @@ final class CompactCommand implements Runnable {
             }
             final CompactionStatus status = engine.compactionStatus();
             show(progress, "compacting", status.writtenBytes(), status.totalBytes());
-            // In invoker mode this is what drives the engine.
+            // In invoker mode the engine has no threads of its own, so this call runs it.
             if (engine.doWork() == 0) {
                 LockSupport.parkNanos(POLL_NS);
             }
@@ -155,7 +153,7 @@ final class CompactCommand implements Runnable {
         }
     }
 
-    /** @return the member's last reply, or the reason why there is none. */
+    /** Starts a compaction on one member and polls until it ends. Returns the member's last reply, or a string that explains the failure. */
     private Object compactMember(final ClusterConsole console, final ClusterConsole.Found member) {
         if (console.isOver()) {
             return "not started; raise --timeout";

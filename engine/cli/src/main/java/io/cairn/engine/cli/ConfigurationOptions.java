@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** {@code --profile}, {@code --config} and {@code --set}, for every command that opens a data directory. */
+/** The options {@code --profile}, {@code --config} and {@code --set}, shared by all commands that open a data directory. */
 final class ConfigurationOptions {
     @Option(names = "--profile", scope = ScopeType.INHERIT, paramLabel = "NAME", description = "Configuration profile (see cairn profile list).")
     String profile;
@@ -21,7 +21,7 @@ final class ConfigurationOptions {
     @Option(names = "--set", scope = ScopeType.INHERIT, paramLabel = "KEY=VALUE", description = "Overrides one setting; repeatable.")
     Map<String, String> values = new LinkedHashMap<>();
 
-    /** @return the name of one of these options that the command line has, or null. */
+    /** Returns the name of the first of these options that was given, or null if none was. */
     String firstGiven() {
         return profile != null ? "--profile" : file != null ? "--config" : values.isEmpty() ? null : "--set";
     }

@@ -15,9 +15,7 @@ import picocli.CommandLine.TypeConversionException;
 
 import java.nio.file.Path;
 
-/**
- * {@code --secret-file}, the TLS options and {@code --mtu}, for every command that talks to a cluster.
- */
+/** The options {@code --secret-file} and {@code --mtu} and the TLS options, shared by all commands that connect to a cluster. */
 final class ConnectionOptions {
     private static final int LENGTH_MAX = 65_504;
 
@@ -34,7 +32,7 @@ final class ConnectionOptions {
         description = "Longest UDP payload to and from the members, a multiple of 32 (default: 1216, or 8192 on the loopback).")
     private int mtuLength = Datagrams.BY_NETWORK;
 
-    /** Reads the length of a datagram. */
+    /** Parses and validates the value of {@code --mtu}. */
     static final class Mtu implements ITypeConverter<Integer> {
         @Override
         public Integer convert(final String value) {
@@ -50,19 +48,23 @@ final class ConnectionOptions {
         }
     }
 
-    /** @return bytes, or {@link Datagrams#BY_NETWORK}. */
+    /** Returns the maximum UDP payload in bytes, or {@link Datagrams#BY_NETWORK} if {@code --mtu} was not given. */
     int mtuLength() {
         return mtuLength;
     }
 
-    /** @param members HOST:PORT, separated by commas. */
+    /**
+     * Builds a client context from these options.
+     *
+     * @param members a comma-separated list of HOST:PORT.
+     */
     CairnClientContext context(final String members) {
         tls.check(spec.commandLine());
         final CairnClientContext context = tls.apply(new CairnClientContext().cluster(members).mtu(mtuLength));
         return secretFile == null ? context : context.authenticator(SharedSecret.ofFile(secretFile));
     }
 
-    /** Refuses these options where the command line names no cluster. */
+    /** Throws a usage error if any of these options was given. Called when the command line names no cluster. */
     void refuseIfGiven(final CommandLine command) {
         final String given = secretFile != null ? "--secret-file" : mtuLength != Datagrams.BY_NETWORK ? "--mtu" : tls.firstGiven();
         if (given != null) {

@@ -7,10 +7,10 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where a command reads and writes, and what it is to know of the one who watches. One thread, but for {@link #interruption()}.
+ * The standard streams of a command, and its signal state. Only {@link #interruption()} may be used from other threads.
  *
- * <p>A failure to write standard output is remembered, not thrown: the end of the run tells a reader that had enough (a closed pipe, which is no
- * failure) from an answer that is lost (a full disk).
+ * <p>A failed write to standard output is recorded instead of thrown. At the end of the run, a closed pipe is ignored, whereas lost output, such as
+ * on a full disk, is reported as a failure.
  */
 public final class Console {
     private final InputStream in;
@@ -29,7 +29,7 @@ public final class Console {
         this.errIsTerminal = errIsTerminal;
     }
 
-    /** Keeps the first failure to write; what comes behind it is dropped. */
+    /** An output stream that records its first write failure and discards all later output. */
     private static final class Sink extends OutputStream {
         private final OutputStream target;
         private IOException failure;
@@ -66,98 +66,66 @@ public final class Console {
         }
     }
 
-    /** Standard input. */
+    /** Returns standard input. */
     public InputStream in() {
         return in;
     }
 
-    /**
-     * Standard output for keys and values, which need not be text. What was written as text before comes before.
-     *
-     * @return the stream; flush it.
-     */
+    /** Returns standard output as a byte stream for binary keys and values, after flushing any pending text. The caller must flush the stream. */
     public OutputStream bytes() {
         out.flush();
         return bytes;
     }
 
-    /** Standard output: the result of a command, and nothing else. */
+    /** Returns standard output, which is reserved for the command's result. */
     public PrintWriter out() {
         return out;
     }
 
-    /** Standard error: the line of a failure, warnings, and progress. */
+    /** Returns standard error, which is used for failures, warnings and progress. */
     public PrintWriter err() {
         return err;
     }
 
-    /**
-     * Whether a person watches standard error, so that long work should show its progress there.
-     *
-     * @return true on a terminal.
-     */
+    /** Returns true if standard error is a terminal, so that long operations should show their progress. */
     public boolean showsProgress() {
         return errIsTerminal;
     }
 
-    /**
-     * Write a line that is a whole answer and flush it.
-     *
-     * @param line without its end.
-     */
+    /** Prints one line of output and flushes it. */
     public void answer(final String line) {
         out.println(line);
         out.flush();
     }
 
-    /**
-     * Whether standard output takes nothing any more (a closed pipe, a full disk), so that writing on is in vain.
-     *
-     * @return true once a write failed.
-     */
+    /** Returns true if a write to standard output has failed, for example on a closed pipe or a full disk. Further output is discarded. */
     public boolean isGone() {
         return bytes.failure != null;
     }
 
-    /**
-     * Why standard output takes nothing any more.
-     *
-     * @return the reason, null where it takes all.
-     */
+    /** Returns the error message of the failed write to standard output, or null if no write has failed. */
     String lost() {
         return bytes.failure == null ? null : String.valueOf(bytes.failure.getMessage());
     }
 
-    /**
-     * Whether standard output takes nothing any more because its reader had enough.
-     *
-     * @return true where it was a pipe.
-     */
+    /** Returns true if a write to standard output failed because the reader closed the pipe. */
     boolean isPipeClosed() {
         return bytes.failure != null && lost().contains("Broken pipe");
     }
 
-    /**
-     * Write the line that goes with an exit code other than 0.
-     *
-     * @param line without its end.
-     */
+    /** Prints the error line that accompanies a non-zero exit code. */
     void fail(final String line) {
         hasFailed = true;
         err.println(line);
         err.flush();
     }
 
-    /** @return whether the line of a failure was written. */
+    /** Returns true if an error line was already printed. */
     boolean hasFailed() {
         return hasFailed;
     }
 
-    /**
-     * How the command learns of SIGINT and SIGTERM.
-     *
-     * @return the same for the life of this.
-     */
+    /** Returns the object through which the command learns of SIGINT and SIGTERM. */
     Interruption interruption() {
         return interruption;
     }

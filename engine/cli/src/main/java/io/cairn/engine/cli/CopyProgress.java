@@ -2,9 +2,7 @@ package io.cairn.engine.cli;
 
 import io.cairn.snapshot.SnapshotCopy;
 
-/**
- * A line on a terminal for every tenth of a snapshot or log that is copied, verified or compacted. One thread.
- */
+/** Prints a progress line to the terminal for every 10% of a snapshot or log that is copied, verified or compacted. Not thread-safe. */
 final class CopyProgress implements SnapshotCopy.Progress {
     private static final int STEPS = 10;
 

@@ -7,16 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * The directory a command works on, and the words after it: {@code DIR [WORD…]}, or {@code --data-dir DIR [WORD…]}.
- */
+/** A command's directory and its remaining positional arguments, given as {@code DIR [WORD…]} or {@code --data-dir DIR [WORD…]}. */
 record DirectoryArgument(Path directory, List<String> words) {
     /**
-     * Read the command line.
+     * Takes the directory from {@code --data-dir} if it was given, and otherwise from the first positional argument.
      *
-     * @param spec        of the command, for a message that shows its usage.
-     * @param dataDir     of {@code --data-dir}, or null.
-     * @param positionals of the command, or null.
+     * @param dataDir the value of {@code --data-dir}, or null.
+     * @param positionals the positional arguments, or null if there are none.
      */
     static DirectoryArgument of(final CommandSpec spec, final Path dataDir, final List<String> positionals) {
         final List<String> words = positionals == null ? List.of() : positionals;
@@ -30,10 +27,11 @@ record DirectoryArgument(Path directory, List<String> words) {
     }
 
     /**
-     * The directory of a room: the one named, or what it has of that name where it is a data directory.
+     * Returns the given subdirectory if it exists, and otherwise the directory itself. Users can thus name either a data directory or its
+     * subdirectory.
      *
-     * @param room such as {@code wal} or {@code snapshots}.
-     * @throws CliFailure if it does not exist, or cannot be looked at.
+     * @param room the subdirectory's name, such as {@code wal} or {@code snapshots}.
+     * @throws CliFailure if the directory does not exist or is not readable.
      */
     Path room(final String room) {
         if (!Files.exists(directory)) {

@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code cairn doctor}: what of this machine, or of the network to a cluster, gets in the way, and what to change. Exit code 0 whatever it advises.
+ * Implements {@code cairn doctor}, which checks this machine or the network to a cluster, and recommends changes. Recommendations do not affect the
+ * exit code.
  */
 @Command(
     name = "doctor",
@@ -120,9 +121,9 @@ final class DoctorCommand implements Runnable {
     }
 
     /**
-     * One thing that was examined.
+     * The result of one check.
      *
-     * @param advice what to change, null if it is well.
+     * @param advice the recommended change; null if none is needed.
      */
     record Finding(String check, String found, String advice) {
     }

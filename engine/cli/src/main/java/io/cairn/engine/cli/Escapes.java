@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The notation of {@code kv batch}: fields between tabs, bytes that would be mistaken for a tab, an end of line or an escape written as {@code \t},
- * {@code \n}, {@code \\} or {@code \xNN}. What is valid UTF-8 and printable stands for itself.
+ * The text format of {@code kv batch}. Fields are separated by tabs. Tabs, newlines, backslashes and unprintable bytes are escaped as {@code \t},
+ * {@code \n}, {@code \\} or {@code \xNN}. Printable UTF-8 is written unchanged.
  */
 final class Escapes {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
@@ -20,11 +20,9 @@ final class Escapes {
     }
 
     /**
-     * Splits a line at its tabs and reads the escapes of each field.
+     * Splits a line, given without its terminator, at its tabs and unescapes each field. The result has at least one field.
      *
-     * @param line without its end.
-     * @return the fields, at least one.
-     * @throws IllegalArgumentException when an escape is none; the message says which.
+     * @throws IllegalArgumentException if an escape sequence is invalid.
      */
     static List<byte[]> fields(final byte[] line) {
         final List<byte[]> fields = new ArrayList<>(4);
@@ -39,9 +37,9 @@ final class Escapes {
     }
 
     /**
-     * Reads the escapes of a field.
+     * Unescapes one field.
      *
-     * @throws IllegalArgumentException when an escape is none; the message says which.
+     * @throws IllegalArgumentException if an escape sequence is invalid.
      */
     static byte[] read(final byte[] source, final int offset, final int length) {
         final byte[] field = new byte[length];
@@ -90,10 +88,10 @@ final class Escapes {
             "'" + written.toString(StandardCharsets.UTF_8) + "' is not a valid escape: use \\t, \\n, \\\\ and \\xNN");
     }
 
-    /** Writes a field. */
+    /** Escapes one field and appends it to the target. */
     static void write(final byte[] source, final int offset, final int length, final ByteArrayOutputStream target) {
         final boolean isText = isUtf8(source, offset, length);
-        // At the beginning of a file it would be read as a byte-order mark.
+        // Escape a leading UTF-8 byte-order mark, which would be stripped if it were read from the start of a file.
         final int markEnd = length >= 3 && source[offset] == (byte)0xEF && source[offset + 1] == (byte)0xBB && source[offset + 2] == (byte)0xBF ?
             offset + 3 : offset;
         for (int i = offset; i < offset + length; i++) {
@@ -119,18 +117,14 @@ final class Escapes {
         target.write(letter);
     }
 
-    /** Writes a field as text. */
+    /** Returns the escaped form of a field as a string. */
     static String text(final byte[] bytes) {
         final ByteArrayOutputStream target = new ByteArrayOutputStream(bytes.length + 8);
         write(bytes, 0, bytes.length, target);
         return target.toString(StandardCharsets.UTF_8);
     }
 
-    /**
-     * Writes the beginning of a field as text, for a message.
-     *
-     * @return the notation, with dots where something is left out.
-     */
+    /** Returns the escaped start of a field for use in a message, followed by "..." if it was shortened. */
     static String start(final byte[] source, final int offset, final int length) {
         final int end = offset + Math.min(length, SHOWN_BYTES_MAX);
         return text(java.util.Arrays.copyOfRange(source, offset, end)) + (length > SHOWN_BYTES_MAX ? "..." : "");

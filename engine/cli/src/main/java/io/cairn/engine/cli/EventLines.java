@@ -1,21 +1,21 @@
 package io.cairn.engine.cli;
 
 /**
- * Which events of nodes reach standard error, and in what form: the settings of SLF4J, and of the provider that the program is given away with. They
- * are read once, before the first event. What {@code CAIRN_JVM_OPTS} sets stays.
+ * Configures the SLF4J provider that logs node events to standard error. SLF4J reads these system properties once, before the first event. Defaults
+ * never override properties set in {@code CAIRN_JVM_OPTS}.
  */
 final class EventLines {
-    /** From which level on. */
+    /** The minimum level of the events to log. */
     enum Level {
-        /** None at all. */
+        /** Logs nothing. */
         OFF,
-        /** What stops a node. */
+        /** Logs failures that stop a node. */
         ERROR,
-        /** What somebody should look at. */
+        /** Also logs problems that need an operator's attention. */
         WARN,
-        /** The life of a node. */
+        /** Also logs a node's lifecycle events. */
         INFO,
-        /** Details, and where errors come from. */
+        /** Also logs details and the origins of errors. */
         DEBUG
     }
 
@@ -27,16 +27,16 @@ final class EventLines {
     private EventLines() {
     }
 
-    /** A command answers, says nothing besides, and does not wait for a provider to be loaded. */
+    /** Disables logging, so that a short command prints only its result and does not spend time loading a logging provider. */
     static void hide() {
         setDefault("slf4j.internal.verbosity", Level.ERROR);
         setDefault(PROVIDER, NO_PROVIDER);
     }
 
     /**
-     * This process is a node.
+     * Enables logging for a process that runs a node.
      *
-     * @param level of the command line or the file; null where neither names one.
+     * @param level the level from the command line or configuration file; null if neither sets one.
      */
     static void show(final Level level) {
         if (NO_PROVIDER.equals(System.getProperty(PROVIDER))) {

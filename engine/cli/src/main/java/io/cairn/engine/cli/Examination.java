@@ -20,7 +20,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Reads what the system tells of itself and judges it. What a system does not tell (another operating system, a container) is left out.
+ * Checks the operating system's settings and resources for {@code cairn doctor}. Checks whose data is unavailable, such as in a container or outside
+ * Linux, are skipped.
  */
 final class Examination {
     private static final long SOCKET_BUFFER_MIN = 2L << 20;
@@ -35,11 +36,7 @@ final class Examination {
     private final ProcessLimits limits;
     private final List<Finding> findings = new ArrayList<>();
 
-    /**
-     * Prepare to examine.
-     *
-     * @param system where proc and sys are mounted: the root, but for tests.
-     */
+    /** @param system the directory that contains {@code proc} and {@code sys}; the root directory except in tests. */
     Examination(final Path system, final Path directory) {
         this.system = system;
         this.directory = directory;
@@ -104,7 +101,7 @@ final class Examination {
         return SystemUtil.formatSize(bytes >> 20 << 20);
     }
 
-    /** What messages go through. */
+    /** Checks that /dev/shm has room for Aeron's message buffers. */
     private void sharedMemory() {
         final File memory = system.resolve("dev/shm").toFile();
         if (memory.isDirectory()) {
@@ -201,7 +198,7 @@ final class Examination {
     }
 
     private Optional<String> text(final String path) {
-        // One large read: a file of proc that says its size is 0 makes Files.readString begin with a single byte, and a sysctl then ends.
+        // Use one large read. Files.readString starts with a single byte if a /proc file reports size 0, and a sysctl file then returns EOF.
         try (InputStream stream = Files.newInputStream(system.resolve(path))) {
             return Optional.of(new String(stream.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8).strip());
         } catch (final IOException ex) {

@@ -11,16 +11,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 
-/**
- * Turns what went wrong into the one line a person reads.
- */
+/** Converts exceptions into one-line error messages for the user. */
 final class Explanation {
     private Explanation() {
     }
 
     /**
-     * Explain an exception. Those of this house carry a message made for a person; others are named by what happened to which file, or, where nobody
-     * foresaw them, by class and place.
+     * Returns a one-line message for an exception. Cairn's own exceptions already have a message for users. File errors name the file and the
+     * problem. Unexpected exceptions are reported with their class and location.
      */
     static String of(final Throwable error) {
         final Throwable cause = error instanceof UncheckedIOException ? error.getCause() : error;

@@ -19,8 +19,8 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * {@code cairn export}: all tables of one state, into one file. The file gets its name only once it is complete and fsynced, so a crash leaves either
- * the whole export or a partial file that {@code cairn import} refuses.
+ * Implements {@code cairn export}, which writes all tables of one consistent state to a file. The file is renamed to its final name only after it is
+ * complete and fsynced, so a crash leaves either a full export or a partial file that {@code cairn import} rejects.
  */
 @Command(
     name = "export",
@@ -65,7 +65,7 @@ final class ExportCommand implements Runnable {
     }
 
     private long publish(final Version version, final Map<String, Integer> tables, final Path directory) throws IOException {
-        // Only its owner can read this file, which suits a copy of all data.
+        // A temporary file is readable only by its owner, which is appropriate for a copy of all data.
         final Path partial = Files.createTempFile(directory, "cairn-export-", ".partial");
         try {
             final long rows;

@@ -17,15 +17,18 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
-/** Reads what {@link ExportWriter} has written, also through gzip. A record is passed on only after its checksum has matched. One thread. */
+/**
+ * Reads a file written by {@link ExportWriter}, optionally compressed with gzip. Each record is delivered only after its checksum has been verified.
+ * Not thread-safe.
+ */
 final class ExportReader {
     private static final int BUFFER_BYTES = 1 << 16;
 
-    /** Takes the records in the order of the file. */
+    /** Receives the records of an export in file order. */
     interface Visitor {
         void onTable(String name);
 
-        /** A row of the last table. */
+        /** Receives a row of the table most recently passed to {@link #onTable}. */
         void onRow(Row row);
     }
 
@@ -41,7 +44,8 @@ final class ExportReader {
     }
 
     /**
-     * @return the number of rows.
+     * Reads an entire export and returns its number of rows.
+     *
      * @throws CliFailure if the file is not an export, or is truncated or damaged.
      */
     static long read(final Path file, final Visitor visitor) {

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/** Writes the format of {@code cairn export} (docs/formats/export.md). One thread. */
+/** Writes the file format of {@code cairn export}, described in docs/formats/export.md. Not thread-safe. */
 final class ExportWriter {
     static final byte[] MAGIC = "CAIRNEXP".getBytes(StandardCharsets.US_ASCII);
     static final int VERSION = 1;
@@ -25,7 +25,7 @@ final class ExportWriter {
     private final DataOutputStream out;
     private long rows;
 
-    /** @param index of the last log entry that the export includes. */
+    /** @param index the index of the last log entry that the export includes. */
     ExportWriter(final OutputStream target, final long index) throws IOException {
         out = new DataOutputStream(new CheckedOutputStream(new BufferedOutputStream(target, BUFFER_BYTES), checksum));
         out.write(MAGIC);
@@ -33,7 +33,7 @@ final class ExportWriter {
         out.writeLong(index);
     }
 
-    /** The rows that follow belong to this table. */
+    /** Starts a table. All following rows belong to it. */
     void table(final String name) throws IOException {
         out.writeByte(TABLE);
         writeField(name.getBytes(StandardCharsets.US_ASCII));
@@ -56,7 +56,7 @@ final class ExportWriter {
         return rows;
     }
 
-    /** Writes the last record, and flushes. */
+    /** Writes the end record with the row count, and flushes the stream. */
     void finish() throws IOException {
         out.writeByte(END);
         out.writeLong(rows);
@@ -69,7 +69,7 @@ final class ExportWriter {
         out.write(field);
     }
 
-    /** The checksum of a record also covers the previous checksum, so records cannot be moved or left out. */
+    /** Appends the record's checksum. It also covers the previous checksum, so reordered or missing records are detected. */
     private void endRecord() throws IOException {
         final int value = (int)checksum.getValue();
         checksum.reset();

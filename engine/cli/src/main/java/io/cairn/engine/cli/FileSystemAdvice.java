@@ -6,9 +6,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/**
- * What a file system means for a log that is mapped, forced and overwritten in place.
- */
+/** Judges whether a file system suits Cairn's log, which is memory-mapped, fsynced and overwritten in place. */
 final class FileSystemAdvice {
     private static final String LOCAL_DISK = "a directory on a local disk with ext4 or xfs: ";
     private static final int COMMAND_SECONDS = 5;
@@ -16,7 +14,7 @@ final class FileSystemAdvice {
     private FileSystemAdvice() {
     }
 
-    /** @return what to change and why; null where all is well. */
+    /** Returns a recommendation with its reason, or null if the file system is suitable. */
     static String of(final Path directory, final String type) {
         return switch (type.toLowerCase(Locale.ROOT)) {
             case "tmpfs", "ramfs", "devtmpfs" -> "a directory on a disk: this one is memory, and gone after a restart whatever the durability";
@@ -35,7 +33,7 @@ final class FileSystemAdvice {
         };
     }
 
-    /** New files of the directory have the attribute then; where that cannot be seen it counts as missing. */
+    /** Returns true if the directory has the btrfs no-copy-on-write attribute, which new files inherit. Returns false if {@code lsattr} fails. */
     private static boolean isOverwrittenInPlace(final Path directory) {
         try {
             final Process process = new ProcessBuilder("lsattr", "-d", directory.toString()).redirectErrorStream(true).start();

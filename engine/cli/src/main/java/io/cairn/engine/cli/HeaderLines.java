@@ -4,13 +4,16 @@ import io.cairn.fsm.Bytes;
 
 import java.util.Arrays;
 
-/** Notices titles and header rows in a load: first lines that lack a trait which all of the next ones share, such as a number. One thread. */
+/**
+ * Detects title and header rows in the input of {@code kv load}. These are leading lines that lack a trait shared by all following lines, such as
+ * being numeric. Not thread-safe.
+ */
 final class HeaderLines {
     private static final int LINES_MAX = 100;
     private static final int HEADERS_MAX = 5;
-    /** Fewer lines show no pattern. */
+    /** At least this many data lines are needed to recognize a pattern. */
     private static final int DATA_LINES_MIN = 3;
-    /** Traits of a field; those of a value are shifted. */
+    /** Bit flags for the traits of a field. A line's value uses the same flags shifted by {@code VALUE_SHIFT}. */
     private static final int NOT_EMPTY = 1;
     private static final int HAS_DIGIT = 2;
     private static final int NUMBER = 4;
@@ -47,7 +50,7 @@ final class HeaderLines {
         return isNumber && (found & HAS_DIGIT) != 0 ? found | NUMBER : found;
     }
 
-    /** @return how many of the first lines do not look like the rest. */
+    /** Returns how many leading lines look like headers rather than data. */
     int count() {
         for (int count = Math.min(HEADERS_MAX, length - DATA_LINES_MIN); count > 0; count--) {
             final int shared = Arrays.stream(traits, count, length).reduce(-1, (left, right) -> left & right);
@@ -58,7 +61,7 @@ final class HeaderLines {
         return 0;
     }
 
-    /** Only if {@link #count} is above zero. */
+    /** Returns a warning about the suspected header lines. Call it only if {@link #count} is positive. */
     String remark() {
         final int count = count();
         return (count == 1 ? "the first line, '" + firstKey + "', does not look like the rest, and was loaded as data; if it is" :

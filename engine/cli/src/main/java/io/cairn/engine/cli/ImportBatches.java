@@ -10,7 +10,7 @@ import io.cairn.fsm.Limits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes the rows of an export to a store, in batches that the store accepts. One thread. */
+/** Writes the rows of an export to a store in batches, splitting any batch that the store rejects as too large. Not thread-safe. */
 final class ImportBatches implements ExportReader.Visitor {
     private static final int BATCH_BYTES_MAX = 256 << 10;
 
@@ -19,7 +19,7 @@ final class ImportBatches implements ExportReader.Visitor {
     private final List<Row> rows = new ArrayList<>();
     private int tableId;
     private long bytes;
-    /** Halved when the store refuses a batch. A cluster's limit is not known before. */
+    /** The current batch size limit. It is halved when the store rejects a batch, because a cluster's limit is not known in advance. */
     private long bytesMax = BATCH_BYTES_MAX;
     private long writtenRows;
 

@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * {@code cairn import}: verifies a whole export, and then writes it in batches. An import is not atomic, but it only sets keys to the file's values
- * and expiry times, so it can be repeated after a crash or an unknown outcome.
+ * Implements {@code cairn import}, which verifies an entire export and then writes it in batches. An import is not atomic, but it is idempotent, so
+ * it can be repeated after a crash or an unknown outcome.
  */
 @Command(
     name = "import",
@@ -45,7 +45,7 @@ final class ImportCommand implements Runnable {
     @Parameters(paramLabel = "FILE", description = "The export.")
     private Path file;
 
-    /** What the first pass finds. */
+    /** Collects the table names and the largest value size during the verification pass. */
     private static final class Survey implements ExportReader.Visitor {
         private final List<String> tables = new ArrayList<>();
         private final RowProgress progress;
@@ -97,7 +97,7 @@ final class ImportCommand implements Runnable {
         }
     }
 
-    /** @return the index up to which the rows are fsynced. */
+    /** Writes all rows and syncs the store. Returns the log index up to which they are durable. */
     private long write(final KvTarget target, final KeyValueStore tables, final long rows) {
         final ImportBatches batches = new ImportBatches(tables, new RowProgress(root.console(), "imported", rows));
         try {

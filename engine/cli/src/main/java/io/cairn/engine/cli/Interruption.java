@@ -4,9 +4,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The end of a command by SIGINT or SIGTERM. While a data directory is open, the thread that runs the command is given the time to finish what it
- * has in flight and to close the directory; otherwise, or while it waits for input, nothing is lost by going at once. The thread of the command
- * writes, the one of the signal reads, but for {@code requested}, where it is the other way round.
+ * Coordinates the shutdown of a command on SIGINT or SIGTERM. While a data directory or cluster connection is open, the command's thread gets time to
+ * finish its requests and close it. Otherwise, or while the command waits for input, the process exits at once.
+ *
+ * <p>The signal's thread sets {@code requested}. The command's thread writes all other fields.
  */
 final class Interruption {
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(10);
@@ -17,50 +18,45 @@ final class Interruption {
     private volatile boolean isHeld;
     private volatile boolean isExpected;
 
-    /** @return whether the command should come to its end. */
+    /** Returns true if a signal has asked the command to stop. */
     boolean isRequested() {
         return requested.getCount() == 0;
     }
 
-    /** @return whether the command should come to its end; waits for that, up to the given time. */
+    /** Waits up to the given time for a signal. Returns true if the command should stop. */
     boolean awaitRequest(final long timeoutNs) {
         try {
             return requested.await(timeoutNs, TimeUnit.NANOSECONDS);
         } catch (final InterruptedException ex) {
-            // Only a signal ends the command.
+            // Ignore the thread interrupt, because only a signal stops the command.
             return isRequested();
         }
     }
 
     /**
-     * Says whether going at once would leave something unfinished.
-     *
-     * @param value true from the opening of a data directory to its close, but for the time that input is waited for.
+     * Sets whether a signal must wait for the command to finish. Pass true while a data directory or cluster connection is open, except while waiting
+     * for input.
      */
     void hold(final boolean value) {
         isHeld = value;
     }
 
-    /** A command whose only end is to be interrupted: that is no failure of it, once it has finished in order. */
+    /** Marks the command as one that runs until signalled, so that a clean stop counts as success. */
     void expect() {
         isExpected = true;
     }
 
-    /** @return whether the command was waiting for this, and has finished. */
+    /** Returns true if the command was meant to run until signalled, and has finished. */
     boolean isInOrder() {
         return isExpected && over.getCount() == 0;
     }
 
-    /** The command has ended, whichever way. */
+    /** Records that the command has finished, successfully or not. */
     void over() {
         over.countDown();
     }
 
-    /**
-     * Asks the command to come to its end, and waits for that as long as it may take.
-     *
-     * @return whether there was a command to interrupt.
-     */
+    /** Asks the command to stop, and waits up to ten seconds if it has work to finish. Returns false if the command had already finished. */
     boolean request() {
         if (over.getCount() == 0) {
             return false;
@@ -70,7 +66,7 @@ final class Interruption {
         try {
             boolean isOver = false;
             while (!isOver && System.nanoTime() - startNs < PATIENCE_NS) {
-                // Looked at before it is waited for: what was held when the last wait began is worth one more.
+                // Read the flag before waiting, so that a command that has just released its hold gets one more interval to finish.
                 final boolean wasHeld = isHeld;
                 isOver = over.await(LOOK_MS, TimeUnit.MILLISECONDS) || !wasHeld;
             }

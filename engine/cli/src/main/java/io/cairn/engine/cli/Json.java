@@ -12,13 +12,13 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.regex.Pattern;
 
-/** Writes one JSON document on one line: Jackson's generator with chained calls and without checked exceptions. One thread. */
+/** Builds a single-line JSON document. It wraps Jackson's generator with chained calls and unchecked exceptions. Not thread-safe. */
 public final class Json {
     private static final JsonFactory FACTORY = JsonFactory.builder().disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE).build();
     private static final Separators SPACED = Separators.createDefaultInstance().withObjectFieldValueSpacing(Separators.Spacing.AFTER)
         .withObjectEntrySpacing(Separators.Spacing.AFTER).withArrayValueSpacing(Separators.Spacing.AFTER)
         .withObjectEmptySeparator("").withArrayEmptySeparator("");
-    /** Jackson leaves these unescaped, but a lone surrogate has no encoding in UTF-8. */
+    /** Characters that Jackson leaves unescaped but this class escapes, mainly because a lone surrogate cannot be encoded in UTF-8. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f\\x{d800}-\\x{dfff}\\x{10000}-\\x{10ffff}]");
 
     private final StringWriter text = new StringWriter();
@@ -57,17 +57,17 @@ public final class Json {
         return write(generator::writeEndArray);
     }
 
-    /** @param value a string, number, boolean or null. A number that is not finite is written as null. */
+    /** Writes a field whose value is a string, number, boolean or null. NaN and infinity are written as null. */
     public Json put(final String name, final Object value) {
         return write(() -> generator.writeFieldName(name)).add(value);
     }
 
-    /** Writes an element of an array, as {@link #put} does a field. */
+    /** Writes an array element. It accepts the same values as {@link #put}. */
     public Json add(final Object value) {
         return write(() -> generator.writeObject(value instanceof Double number && !Double.isFinite(number) ? null : value));
     }
 
-    /** Prints and forgets what was written so far, so that a long document need not be held. */
+    /** Prints and discards the text written so far, so that a long document need not be held in memory. */
     public void drainTo(final PrintWriter out) {
         out.append(toString());
         text.getBuffer().setLength(0);

@@ -21,16 +21,16 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code cairn kv batch}: a window of lines that slides over standard input. One thread runs it; another one reads ahead, since reading may block.
+ * Implements {@code cairn kv batch}, which executes the lines of standard input with a sliding window of requests in flight. One thread runs the
+ * batch, and a second reads ahead because reading may block.
  *
- * <p>Lines are sent in order and answered in order. A command behind a query is not sent before the query is answered, or the query could see what
- * it did: a get reads what the lines before it left, whatever the window. Within a session a line that the engine did not take (its serial came
- * before an earlier one that was refused, or the rings were full) is sent again: the session lets each serial take effect once, so sending again is
- * always safe. What is acknowledged to the session is what was written to standard output and flushed, so an answer that nobody has seen can still be
- * had again.
+ * <p>Lines are sent and answered in order. A write is not sent while an earlier read is in flight, so a read sees exactly the effects of the lines
+ * before it, whatever the window size. Within a session, a line is resent if the engine did not accept it because of back pressure or a gap in the
+ * sequence numbers. That is safe because a session applies each sequence number at most once. A result is acknowledged to the session only after it
+ * has been flushed to standard output, so an unprinted result can be fetched again.
  */
 final class KvBatch implements AutoCloseable, ReplyHandler {
-    /** Most lines in flight: as many results as a session keeps. */
+    /** The maximum number of lines in flight, which equals the number of results that a session retains. */
     static final int WINDOW_MAX = Limits.SESSION_WINDOW_MAX;
 
     private static final byte[] END_OF_INPUT = new byte[0];
@@ -67,11 +67,10 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     private long answers;
 
     /**
-     * Opens the session.
+     * Creates a batch, and opens or resumes its session if it has one.
      *
-     * @param console     to read from and write to.
-     * @param sessionName null for none.
-     * @param serial      of the first writing line; 0 for the one after the last that took effect.
+     * @param sessionName the session's name; null to run without a session.
+     * @param serial the sequence number of the first write; 0 to continue after the last one that was applied.
      */
     KvBatch(
         final KvTarget node, final Console console, final LineInput lineInput, final int windowMax, final String sessionName, final long serial) {
@@ -104,11 +103,11 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
             backoff.idle(work);
         }
         if (isInterrupted) {
-            // The session stays, for whoever sends the rest.
+            // Leave the session open, so that a later run can resume it and send the remaining lines.
             throw new CliFailure("interrupted; all answered commands were executed, and no later ones");
         }
         if (inputFailure != null) {
-            // The session stays here too.
+            // Leave the session open after an input error too, so that it can be resumed.
             throw new CliFailure("standard input: " + inputFailure.getMessage());
         }
         closeSession();
@@ -143,7 +142,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         }
     }
 
-    /** Lines enter the window. While it is empty there is nothing to do but wait for one. */
+    /** Moves input lines into the window and returns their number. Blocks briefly for input only if the window is empty. */
     private int take() {
         int count = 0;
         while (!isInputEnded && tail - head < windowMax) {
@@ -163,7 +162,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
 
     private byte[] awaitLine() {
         try {
-            // Woken now and then, so that an engine that the application drives is driven, and one that stopped is noticed.
+            // Wake up periodically to run an engine that has no threads of its own, and to notice one that has stopped.
             return input.poll(100, TimeUnit.MILLISECONDS);
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
@@ -230,7 +229,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     private String explainFatalStatus() {
         return switch (fatalStatus) {
             case ReplyStatus.CLOSED -> node.reasonOfEnd();
-            // A delete would pass, but it may depend on the write that was refused.
+            // Reject later deletes too. A full disk would accept them, but they may depend on the write that was rejected.
             case ReplyStatus.NO_SPACE -> "the disk is full, and an earlier line was refused; free space, or send deletes in a new batch";
             default -> ReplyStatus.explain(fatalStatus);
         };
@@ -271,13 +270,19 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         }
     }
 
-    /** Nothing was done, for a reason that passes. Without a session a command cannot be repeated: one behind it may have been taken meanwhile. */
+    /**
+     * Returns true if the line was rejected for a transient reason and is safe to resend. Without a session a write is not resent, because a later
+     * write may already have been accepted.
+     */
     private boolean isToRepeat(final BatchLine line, final int status) {
         final boolean passes = status == ReplyStatus.BACK_PRESSURED || status == ReplyStatus.NOT_LEADER;
         return passes && (session != null || !line.writes());
     }
 
-    /** The gap may be that of an earlier line, which will be sent again; the first of all that wait has a gap before the session's first line. */
+    /**
+     * Returns true if an earlier write is still unanswered, so that resending it will close the gap in the sequence numbers. Otherwise the gap
+     * precedes this batch's lines.
+     */
     private boolean isBehindAnother(final BatchLine line) {
         for (long sequence = head; sequence < tail; sequence++) {
             final BatchLine other = window[slot(sequence)];
@@ -291,7 +296,10 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         return false;
     }
 
-    /** Nothing was logged. Within a session the serial must be taken all the same, or everything behind it would be a gap. */
+    /**
+     * Handles a line that was rejected before it reached the log. In a session its sequence number must still be consumed, or all later writes would
+     * hit a gap.
+     */
     private void refused(final BatchLine line, final int status) {
         if (status == ReplyStatus.NO_SPACE || status == ReplyStatus.CLOSED) {
             fatalStatus = status;
@@ -309,7 +317,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         }
     }
 
-    /** What the engine will not answer any more, or has not in time, is unknown; a query is simply not answered. */
+    /** Fails requests that have timed out or whose engine has stopped. A write is reported as UNKNOWN, and a read as an error. */
     private void expire() {
         if (inFlight.isEmpty()) {
             return;

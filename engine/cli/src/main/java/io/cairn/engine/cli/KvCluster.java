@@ -22,14 +22,14 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A cluster, reached by the commands of {@code cairn kv} as by any client. One thread.
- */
+/** The target of {@code cairn kv} commands that connect to a cluster as a remote client. Not thread-safe. */
 final class KvCluster implements KvTarget {
     private static final int PAGE_ROWS = 1_000;
-    /** A message takes at most an eighth of the buffer. */
+    /** The buffer size for {@code --large-values}. Aeron limits a message to an eighth of its buffer. */
     private static final int LARGE_BUFFER_BYTES = 16 * Limits.VALUE_BYTES_CAP;
-    /** A member on few cores is silent while it allocates buffers of that size. */
+    /**
+     * A longer liveness timeout for {@code --large-values}, because a member with few cores is unresponsive while it allocates such large buffers.
+     */
     private static final Duration LARGE_LIVENESS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration UNNAMED_SESSION_TIMEOUT = Duration.ofMinutes(1);
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);
@@ -48,8 +48,10 @@ final class KvCluster implements KvTarget {
     }
 
     /**
-     * @param largeValues whether the buffers must hold the longest value that a cluster can be configured for.
-     * @param isNamed     whether the command resumes, or leaves, a session with a name.
+     * Connects to the cluster.
+     *
+     * @param largeValues whether the buffers must fit the largest value that a cluster can be configured to accept.
+     * @param isNamed whether the command uses a named session, which a later command may resume.
      */
     static KvCluster open(
         final CairnClientContext context, final long timeoutNs, final boolean largeValues, final boolean writes, final boolean isNamed,
@@ -59,13 +61,13 @@ final class KvCluster implements KvTarget {
             context.bufferLength(LARGE_BUFFER_BYTES).livenessTimeout(LARGE_LIVENESS_TIMEOUT);
         }
         if (!isNamed) {
-            // Nobody comes back to it.
+            // An unnamed session is never resumed, so let it expire early.
             context.sessionTimeout(UNNAMED_SESSION_TIMEOUT);
         }
         return new KvCluster(CairnClient.connect(context), writes, timeoutNs, console.interruption());
     }
 
-    /** A command is sent within a session, so that it takes effect once whatever becomes of its leader. */
+    /** Returns a client. For writes it uses a session, so that each command is applied exactly once even across a leader change. */
     @Override
     public AsyncKeyValue newClient() {
         return writes ? client.newSessionClient("") : client.newClient();
@@ -86,7 +88,7 @@ final class KvCluster implements KvTarget {
         return EngineAccess.version(client, readIndex());
     }
 
-    /** @return an index that includes every write acknowledged before. */
+    /** Returns a log index that covers every write acknowledged before this call. */
     private long readIndex() {
         try (MachineClient queries = client.machineClient()) {
             return queries.query(VersionScan.listTablesQuery()).index();
@@ -108,7 +110,7 @@ final class KvCluster implements KvTarget {
         }
     }
 
-    /** Of members of an older version: each page is of one state of the cluster, the next may be of a later one. */
+    /** Scans page by page, for members of older releases that cannot pin a state. Each page is consistent, but later pages may see later writes. */
     private long scanPages(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
         final KeyValueCommands encoder = new KeyValueCommands();
         final KeyValueReplies replies = new KeyValueReplies();
@@ -140,7 +142,7 @@ final class KvCluster implements KvTarget {
     @Override
     public StorageEngine.Digest digest(final boolean all) {
         final long index = readIndex();
-        // Of a member that leads no more and does not know it yet, the state may be older than what was acknowledged meanwhile.
+        // A deposed leader may return a stale digest, so retry until the digest covers the read index.
         StorageEngine.Digest digest = client.digest(all);
         while (digest.index() < index) {
             digest = client.digest(all);
@@ -148,7 +150,7 @@ final class KvCluster implements KvTarget {
         return digest;
     }
 
-    /** What a member allows is for it to say. */
+    /** Returns the largest size that any cluster can accept. The members enforce their own configured limit. */
     @Override
     public int valueBytesMax() {
         return Limits.VALUE_BYTES_CAP;
@@ -164,7 +166,7 @@ final class KvCluster implements KvTarget {
         return "the client is closed";
     }
 
-    /** A little more than the client takes, which says better what became of a request. */
+    /** Returns slightly more than the client's own timeout, so that the client's more precise error is reported first. */
     @Override
     public long timeoutNs() {
         return timeoutNs + GRACE_NS;

@@ -21,19 +21,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.ToLongFunction;
 
 /**
- * The commands of {@code cairn kv} that do one thing and print its outcome. One thread.
+ * Implements the {@code cairn kv} commands that perform a single operation and print its result. Not thread-safe.
  *
- * <p>They need no session of their own: this process sends each command once, and when it does not live to see the answer nobody is left to send it
- * again. Where a cluster is reached, its client may send it several times; it has a session for that.
+ * <p>They need no session of their own, because this process submits each command once and nothing resends it after a crash. A cluster client may
+ * retry internally, and has its own session for that.
  */
 final class KvCommands implements ReplyHandler {
     private static final int FLUSH_BYTES = 32 * 1024;
 
     /**
-     * How keys and values are read and printed.
+     * How keys and values are parsed and printed.
      *
-     * @param json    one document.
-     * @param escaped in the notation of batch.
+     * @param json whether to print the result as one JSON document.
+     * @param escaped whether keys and values use the escape sequences of {@code kv batch}.
      */
     record Format(boolean json, boolean escaped) {
     }
@@ -187,7 +187,10 @@ final class KvCommands implements ReplyHandler {
         }
     }
 
-    /** As text where it is one, and in any case so that it can be had back. */
+    /**
+     * Writes bytes as a JSON string if they are valid UTF-8. Otherwise writes null, and the escaped bytes in a second field with the suffix
+     * "Escaped".
+     */
     static void putBytes(final Json json, final String name, final byte[] value) {
         json.put(name, Escapes.isUtf8(value) ? new String(value, StandardCharsets.UTF_8) : null);
         if (!Escapes.isUtf8(value)) {

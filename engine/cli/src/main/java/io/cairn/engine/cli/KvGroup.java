@@ -20,9 +20,7 @@ import picocli.CommandLine.TypeConversionException;
 
 import java.util.List;
 
-/**
- * {@code cairn kv …}: the key-value state of a data directory, opened by this process.
- */
+/** Implements the {@code cairn kv} commands, which read and write the keys of a cluster or a local data directory. */
 @Command(
     name = "kv",
     description = "Reads and writes the keys of a cluster, or of a data directory that no other process has open.",
@@ -49,7 +47,7 @@ final class KvGroup {
         description = "Keys and values, given and printed, in the notation of batch: \\t, \\n, \\\\ and \\xNN.")
     private boolean escaped;
 
-    /** Reads a duration as the configuration does. */
+    /** Parses a positive duration, in the syntax of configuration files, into nanoseconds. */
     static final class DurationNs implements ITypeConverter<Long> {
         @Override
         public Long convert(final String value) {
@@ -73,7 +71,11 @@ final class KvGroup {
         return store.open(subcommand(), root.console(), purpose, isNamed);
     }
 
-    /** @param creates true to create the table if it is missing. */
+    /**
+     * Returns the id of the table named by {@code --table}, or of the default table.
+     *
+     * @param creates true to create the table if it is missing.
+     */
     private int tableId(final KvTarget node, final boolean creates) {
         if (table == null) {
             return KeyValueCommands.DEFAULT_TABLE;

@@ -3,9 +3,7 @@ package io.cairn.engine.cli;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 
-/**
- * The limits on keys and values, looked at before a command is sent, so that a line that is wrong by itself never stands in a session's way.
- */
+/** Validates key lengths before a command is sent, so that an invalid line cannot block a session. */
 final class KvLimits {
     private KvLimits() {
     }

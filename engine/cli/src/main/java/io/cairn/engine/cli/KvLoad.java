@@ -20,10 +20,11 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code cairn kv load}: puts the lines of a file, as many in flight as the engine takes, and says how far they are durable. One thread.
+ * Implements {@code cairn kv load}. It puts each line of a file, with as many requests in flight as the engine accepts, and reports how many lines
+ * are durable. Not thread-safe.
  *
- * <p>Answers come in the order of the log, which is the order of the file: the number of answers is the number of lines that are durable, but for the
- * lines that hold nothing, which count with the line before. Puts without a session suffice, since a load that is repeated sets the same values.
+ * <p>Replies arrive in log order, which is the order of the file, so each reply makes a longer prefix of the file durable. Blank lines need no reply.
+ * No session is needed, because repeating a load writes the same values.
  */
 final class KvLoad implements AutoCloseable, ReplyHandler {
     private static final long REFUSED = -1;
@@ -34,11 +35,11 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private static final long PROGRESS_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * How the lines are written.
+     * The format of the input lines.
      *
-     * @param escaped in the notation of batch.
-     * @param cells   between keys and values, null where nobody says.
-     * @param skip    lines to leave out at the beginning.
+     * @param escaped whether the lines use the escape sequences of {@code kv batch}.
+     * @param cells the separator between key and value; null if {@code --cells} was not given.
+     * @param skip the number of leading lines to skip.
      */
     record Form(LineInput input, boolean escaped, Cells.Separator cells, long skip) {
     }
@@ -76,9 +77,9 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private long progressAcked;
 
     /**
-     * Opens the file, before anything is made of the data directory.
+     * Opens the input file. This happens before the data directory is opened, so a bad file name creates no directory.
      *
-     * @param name of the file; {@code -} for standard input.
+     * @param name the file's name, or {@code -} for standard input.
      */
     KvLoad(final String name, final Console console, final boolean json, final Form form) {
         this.name = name;
@@ -110,7 +111,11 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         fileBytes = bytes;
     }
 
-    /** @param timeToLiveMs 0 for none. */
+    /**
+     * Loads all lines into the table.
+     *
+     * @param timeToLiveMs the time to live of each key; 0 for no expiry.
+     */
     void run(final KvTarget node, final int table, final long timeToLiveMs) {
         tableId = table;
         ttlMs = timeToLiveMs;
@@ -127,7 +132,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
                 await(node, client);
             }
             if (refusal == 0) {
-                // Whatever followed the last line that was put held nothing.
+                // All puts succeeded, so the blank lines after the last put count as loaded too.
                 final boolean isCut = cells != null && (problem != ApplyStatus.OK || !cells.isWhole());
                 acked = isCut ? rowStart - 1 : problem == ApplyStatus.OK ? lines.number() : lines.number() - 1;
             }
@@ -154,7 +159,10 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         }
     }
 
-    /** Whoever feeds the lines one by one sees how far they are, and may keep them back for ever: an interruption does not wait for that. */
+    /**
+     * Runs before blocking for input. Waits for all replies and reports progress, because more input may never come, and lets a signal end the
+     * process at once.
+     */
     private void settle(final KvTarget node, final AsyncKeyValue client) {
         while (answered < sent) {
             await(node, client);
@@ -181,7 +189,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
             }
             return isThere;
         } catch (final IOException ex) {
-            // What was read before is on its way, and counts.
+            // Only record the error here, so that the lines already sent are still awaited and reported.
             objection = ex.getMessage() == null ? "cannot be read on" : ex.getMessage();
             return false;
         } finally {
@@ -217,7 +225,10 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
             put(node, client, line, 0, keyLength, line, valueOffset, length - valueOffset, valueBytesMax);
     }
 
-    /** An empty row of a spreadsheet: nothing at all, or no key and no value. A key of blanks has a tab behind it where a scan printed it. */
+    /**
+     * Returns true for a spreadsheet's empty row, which has only spaces and tabs. Spaces followed by a tab are not blank, because a scan prints a key
+     * of spaces that way.
+     */
     private static boolean isBlank(final byte[] buffer, final int start, final int length) {
         boolean hasTab = false;
         for (int i = start; i < start + length; i++) {
@@ -294,7 +305,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         return ApplyStatus.OK;
     }
 
-    /** Remembers which line a put was of: outcomes come in the same order. */
+    /** Records the line number of a put that was sent. Successful replies arrive in the same order. */
     private void sent(final long number, final long correlationId) {
         if (sent - answered == lineNumbers.length) {
             lineNumbers = wider(lineNumbers);
@@ -338,7 +349,10 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         backoff.idle();
     }
 
-    /** A refusal overtakes the outcomes of lines before it: lines count as far as the first that was refused, whatever took effect behind it. */
+    /**
+     * Counts a reply. A rejection can overtake the replies to earlier lines, so only lines before the first rejected one count as loaded, even if
+     * later ones took effect.
+     */
     @Override
     public void onReply(
         final long correlationId, final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {

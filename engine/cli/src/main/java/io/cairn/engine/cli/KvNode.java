@@ -26,15 +26,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * A data directory opened for the commands of {@code cairn kv} and for snapshots: what they share. One thread.
- */
+/** A local data directory that this process has opened, for the {@code cairn kv}, snapshot and compact commands. Not thread-safe. */
 final class KvNode implements KvTarget {
     private static final String CODE_ORIGIN = "code: ";
     private static final List<String> OWN_NAMES = List.of(
         NodeStorage.WAL_DIRECTORY, NodeStorage.SNAPSHOT_DIRECTORY, NodeStorage.STATE_DIRECTORY, ConfigKeys.COUNTERS_FILE.defaultValue());
 
-    /** What the directory is opened for. */
+    /** Whether the command only reads. Only a writing command may create the data directory. */
     enum Purpose {
         READ, WRITE
     }
@@ -50,7 +48,11 @@ final class KvNode implements KvTarget {
         interruption.hold(true);
     }
 
-    /** @param timeoutNs how long an answer may take. */
+    /**
+     * Opens a data directory of the key-value machine.
+     *
+     * @param timeoutNs how long to wait for each reply.
+     */
     static KvNode open(final Path dir, final ConfigurationOptions configuration, final long timeoutNs, final Purpose purpose, final Console console) {
         return open(dir, configuration, () -> configuration.context(dir), timeoutNs, purpose, console);
     }
@@ -70,13 +72,13 @@ final class KvNode implements KvTarget {
         checkDirectory(dir, conclude(configuration::conclude).directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY)), purpose);
         final StorageEngine engine = conclude(() -> StorageEngine.launch(context.get()));
         engine.warnings().forEach(warning -> console.err().println("cairn: warning: " + Explanation.oneLine(warning)));
-        // The other fallbacks cost only speed, which is not worth a line for every command.
+        // Warn only about missing native code. The other platform fallbacks merely cost speed, which does not justify a warning on every command.
         Fallbacks.taken().stream().filter(fallback -> Fallbacks.NATIVE_CODE.equals(fallback.name()))
             .forEach(fallback -> console.err().println("cairn: warning: " + fallback.message()));
         return new KvNode(engine, timeoutNs, console.interruption());
     }
 
-    /** What is missing, or is somebody else's, is said before anything is made. */
+    /** Rejects a missing, unrelated or inaccessible directory with a clear message, before any file is created in it. */
     private static void checkDirectory(final Path dir, final Path wal, final Purpose purpose) {
         if (!Files.exists(dir)) {
             if (purpose == Purpose.READ) {
@@ -94,7 +96,7 @@ final class KvNode implements KvTarget {
         }
         RestoreMarker.check(new MappedStorageIo(), dir);
         final List<String> present = List.of(names);
-        // One that was in use misses its log, and opening it says where that was.
+        // If a previously used directory has lost its log, let the engine open it, because the engine's error names the log's former location.
         final boolean isUsed = present.contains(MachineIdentity.FILE_NAME);
         final String foreign = present.stream().filter(name -> !isOwn(name)).sorted().findFirst().orElse(null);
         if (!isUsed && foreign != null && !Files.exists(wal) && !present.contains(NodeStorage.SNAPSHOT_DIRECTORY)) {
@@ -122,7 +124,7 @@ final class KvNode implements KvTarget {
         }
     }
 
-    /** What code sets was said on the command line. */
+    /** Runs a configuration step, and rewrites errors that blame "code" to blame the command line, where those values came from. */
     static <T> T conclude(final Supplier<T> conclusion) {
         try {
             return conclusion.get();

@@ -8,50 +8,48 @@ import io.cairn.engine.versions.Version;
 import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 
-/**
- * Whose keys the commands of {@code cairn kv} read and write: those of a directory that this process has opened, or of a cluster. One thread.
- */
+/** The store that {@code cairn kv} commands operate on: a local data directory or a remote cluster. Not thread-safe. */
 interface KvTarget extends AutoCloseable {
-    /** Takes the rows of a scan. */
+    /** Receives the rows of a scan. */
     @FunctionalInterface
     interface Rows {
-        /** @return false for no more. */
+        /** Handles one row. Returns false to stop the scan. */
         boolean onRow(byte[] key, byte[] value);
     }
 
-    /** For a loop that polls for replies: spins, then yields, then parks for 20 µs at a time. */
+    /** Returns an idle strategy for polling replies, which spins, then yields, then parks for 20 µs at a time. */
     static IdleStrategy newIdleStrategy() {
         return new BackoffIdleStrategy(100, 20, 20_000, 20_000);
     }
 
-    /** @return a client for the command; closed by whoever asked. */
+    /** Returns a new asynchronous client, which the caller must close. */
     AsyncKeyValue newClient();
 
-    /** @return a store; closed by whoever asked. */
+    /** Returns a blocking store, which the caller must close. */
     KeyValueStore keyValueStore();
 
-    /** @return one state that has every write acknowledged before; closed by whoever asked. */
+    /** Returns a consistent view that includes every write acknowledged before this call. The caller must close it. */
     Version version();
 
-    /** @return a client within the session of that name. */
+    /** Returns a client that opens or resumes the session with this name. */
     EmbeddedClient newSessionClient(String name);
 
-    /** Every row whose key begins like that, in the order of keys. @return the index that they are of. */
+    /** Scans all rows whose keys start with the prefix, in key order or its reverse. Returns the log index of the state that was scanned. */
     long scan(int tableId, byte[] prefix, boolean reverse, Rows rows);
 
-    /** @return digest of everything that was acknowledged before. */
+    /** Returns the digest of a state that includes every write acknowledged before this call. */
     StorageEngine.Digest digest(boolean all);
 
-    /** @return longest value that is worth sending. */
+    /** Returns an upper bound on the size of values that the store accepts. */
     int valueBytesMax();
 
-    /** @return false once nobody answers any more. */
+    /** Returns false once the engine has stopped or the client is closed. */
     boolean isServing();
 
-    /** @return why nobody does, as a sentence for a person. */
+    /** Returns a message for the user that explains why the target has stopped serving. */
     String reasonOfEnd();
 
-    /** @return how long an answer may take. */
+    /** Returns how long to wait for a reply. */
     long timeoutNs();
 
     @Override

@@ -6,7 +6,7 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 
-/** The percentiles of a node's histograms. A node of an earlier release has none. */
+/** Formats the percentiles of a node's latency histograms. Nodes of earlier releases have no histograms. */
 final class LatencySummary {
     private static final double[] PERCENTS = {50, 90, 99, 99.9, 100};
     private static final String[] HEADINGS = {"p50", "p90", "p99", "p99.9", "max"};
@@ -15,7 +15,11 @@ final class LatencySummary {
     private LatencySummary() {
     }
 
-    /** @param earlier samples of the same run of the node, which are subtracted; empty for none. */
+    /**
+     * Appends a table of percentiles.
+     *
+     * @param earlier previous samples from the same run of the node, which are subtracted; empty to show totals since the start.
+     */
     static void appendTo(final StringBuilder text, final List<HistogramSample> samples, final List<HistogramSample> earlier) {
         if (samples.isEmpty()) {
             return;
@@ -32,7 +36,7 @@ final class LatencySummary {
         }
     }
 
-    /** Adds an object for each histogram to the object that is open. */
+    /** Adds one nested object per histogram to the current JSON object. */
     static void putInto(final Json json, final List<HistogramSample> samples) {
         for (final HistogramSample sample : samples) {
             json.object(sample.histogram().label()).put("count", sample.count()).put("meanNs", sample.sumNs() / sample.count());

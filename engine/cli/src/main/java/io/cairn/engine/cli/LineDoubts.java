@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Looks at the lines of a load for what a program other than Cairn meant by them: a code page, the cells of a spreadsheet, a title. What would store
- * other keys and values than were meant is an objection, before the line is stored; what may cost one key is a remark at the end. One thread.
+ * Detects input lines that were probably saved in another format, such as a legacy encoding, CSV, or a file with a header. A problem that would store
+ * wrong keys or values is an error (objection) before the line is stored. One that affects only a few lines is a warning (remark) at the end. Not
+ * thread-safe.
  */
 final class LineDoubts {
     private final ByteLines lines;
@@ -19,10 +20,8 @@ final class LineDoubts {
     private String title;
 
     /**
-     * Beside a load.
-     *
-     * @param escaped    in the notation of batch: every byte that is no escape stands for itself.
-     * @param mayBeSheet whether nobody has said how cells are written.
+     * @param escaped whether the lines use the escape sequences of {@code kv batch}, where all other bytes are literal.
+     * @param mayBeSheet true if {@code --cells} was not given, so that the input could be an undeclared spreadsheet.
      */
     LineDoubts(final ByteLines lines, final boolean escaped, final boolean mayBeSheet) {
         this.lines = lines;
@@ -31,10 +30,10 @@ final class LineDoubts {
     }
 
     /**
-     * Judges the line that was read last.
+     * Checks the current line.
      *
-     * @param keyLength bytes before its first tab.
-     * @return null where it is clear, otherwise what is not, and the way out.
+     * @param keyLength the number of bytes before the line's first tab.
+     * @return an error message with a remedy, or null if the line is unambiguous.
      */
     String objection(final int keyLength) {
         final byte[] buffer = lines.buffer();
@@ -59,7 +58,7 @@ final class LineDoubts {
         return quotes(buffer, start, keyLength, length);
     }
 
-    /** Text has none of the characters that end nothing and move nothing; what is no text has some before long. */
+    /** Returns true if the buffered input contains control characters other than white space, which indicates binary data. */
     private boolean holdsControls() {
         final byte[] buffer = lines.buffer();
         for (int i = lines.offset(); i < lines.limit(); i++) {
@@ -70,7 +69,7 @@ final class LineDoubts {
         return false;
     }
 
-    /** Looks once, at all lines that are here. */
+    /** Returns "comma" or "semicolon" if all buffered lines seem to use that separator instead of tabs, and otherwise null. Runs only once. */
     private String otherSeparator() {
         hasLooked = true;
         final byte[] buffer = lines.buffer();
@@ -87,7 +86,7 @@ final class LineDoubts {
                 if (rows == 0 && tabs == 0) {
                     title = Escapes.start(buffer, start, i - start - (i > start && buffer[i - 1] == '\r' ? 1 : 0));
                 }
-                // The last one may be cut.
+                // Skip an unterminated last line if there are enough others, because the buffer may hold only part of it.
                 if (i - start > 1 && (buffer[i] == '\n' || rows < 2)) {
                     rows++;
                     same(commas);
@@ -103,13 +102,19 @@ final class LineDoubts {
         return semicolons[0] > 0 ? "semicolon" : commas[0] > 0 ? "comma" : null;
     }
 
-    /** The first is the count that all lines had so far, 0 where they differ; the second that of this line. */
+    /**
+     * Merges the current line's separator count, {@code counts[1]}, into {@code counts[0]}, which is the count common to all lines or 0 if they
+     * differ.
+     */
     private static void same(final int[] counts) {
         counts[0] = counts[0] < 0 || counts[0] == counts[1] ? counts[1] : 0;
         counts[1] = 0;
     }
 
-    /** Quotes around a value alone are JSON; with doubled ones between them, or around the key too, they are a spreadsheet's. */
+    /**
+     * Returns an error message if the line looks like quoted spreadsheet cells: it has a quoted key, or doubled quotes in its value. A value that is
+     * merely quoted is taken to be JSON.
+     */
     private String quotes(final byte[] buffer, final int start, final int keyLength, final int length) {
         final int valueStart = Math.min(length, keyLength + 1);
         final int valueLength = length - valueStart;
@@ -155,11 +160,10 @@ final class LineDoubts {
     }
 
     /**
-     * What was stored as it stands, and may not have been meant so.
+     * Returns warnings, each with a remedy, about lines that were stored literally but may have been meant otherwise.
      *
-     * @param firstKey   of the load, with its value, or null.
-     * @param header     has seen the first lines.
-     * @return sentences, each with the way out.
+     * @param firstKey the first key and value that were loaded, or null.
+     * @param header the header detector that has seen the first lines.
      */
     List<String> remarks(final String firstKey, final HeaderLines header) {
         final List<String> remarks = new ArrayList<>();

@@ -9,10 +9,11 @@ import java.io.InputStream;
 import java.nio.charset.Charset;
 
 /**
- * What a command line says of the lines that a command reads. Without a word they are read as somebody saved them, where that is clear.
+ * The options {@code --charset} and {@code --line-ends}, which describe a command's input. If they are absent, the encoding and line terminator are
+ * detected.
  */
 final class LineInput {
-    /** Takes every byte for what it is. */
+    /** The charset name that disables decoding, so that input bytes are used unchanged. */
     private static final String BYTES = "bytes";
 
     @Option(names = "--charset", paramLabel = "NAME", converter = Name.class,
@@ -24,7 +25,7 @@ final class LineInput {
             + "end so, otherwise lf).")
     private ByteLines.Ends ends;
 
-    /** Reads the name of a charset. */
+    /** Parses and validates the value of {@code --charset}. */
     static final class Name implements ITypeConverter<String> {
         @Override
         public String convert(final String value) {
@@ -37,7 +38,7 @@ final class LineInput {
         }
     }
 
-    /** @return whether the input is text, so that what cannot be is worth a word. */
+    /** Returns false for {@code --charset=bytes}. Otherwise the input is text, and invalid text should be reported. */
     boolean isText() {
         return !BYTES.equals(charset);
     }

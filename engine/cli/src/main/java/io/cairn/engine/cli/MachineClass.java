@@ -15,17 +15,18 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * A state machine by the name of its class: a {@link StateMachine}, or a {@link Supplier} of one for a machine whose constructor wants something.
+ * Loads a state machine by class name. The class implements {@link StateMachine}, or is a {@link Supplier} of one if the machine's constructor needs
+ * arguments.
  */
 final class MachineClass {
     private MachineClass() {
     }
 
     /**
-     * Loads a machine's class.
+     * Loads the class and returns a factory of state machines.
      *
-     * @param classPath where it is, beside what this program has; may be null.
-     * @throws CliFailure with what is wrong with the class.
+     * @param classPath additional jars and directories to search; may be null.
+     * @throws CliFailure if the class is missing or unsuitable.
      */
     static Supplier<StateMachine> of(final String className, final String classPath) {
         final ClassLoader loader = classPath == null ? MachineClass.class.getClassLoader() :

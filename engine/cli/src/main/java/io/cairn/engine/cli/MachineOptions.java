@@ -14,9 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
-/** {@code --machine}, {@code --class-path} and {@code --machine-name}, for the commands that run the state machine of a data directory. */
+/**
+ * The options {@code --machine}, {@code --class-path} and {@code --machine-name}, shared by the commands that run a data directory's state machine.
+ */
 final class MachineOptions {
-    /** Name of the built-in machine. */
+    /** The name of the built-in key-value state machine. */
     static final String KEY_VALUE = "key-value";
 
     @Option(names = "--machine", paramLabel = "CLASS",
@@ -31,7 +33,7 @@ final class MachineOptions {
             + "directory has, or for a new one the class's simple name).")
     String name;
 
-    /** @return the name of one of these options that the command line has, or null. */
+    /** Returns the name of the first of these options that was given, or null if none was. */
     String firstGiven() {
         return className != null ? "--machine" : classPath != null ? "--class-path" : name != null ? "--machine-name" : null;
     }
@@ -42,7 +44,7 @@ final class MachineOptions {
         }
     }
 
-    /** @return the context of an engine that runs this machine in the directory. */
+    /** Returns an engine context that runs the selected state machine in the directory. */
     EngineContext context(final Path dir, final ConfigurationOptions configuration) {
         final EngineContext context = configuration.context(dir);
         final String stored = storedName(dir, configuration);
@@ -57,7 +59,7 @@ final class MachineOptions {
         return context.stateMachine(name != null ? name : stored != null ? stored : className.replaceFirst(".*[.$]", ""), supplier);
     }
 
-    /** @return null unless the directory belongs to a custom machine. */
+    /** Returns the name of the custom state machine that the directory belongs to, or null if it is new or uses the built-in one. */
     private static String storedName(final Path dir, final ConfigurationOptions configuration) {
         final Path snapshots = configuration.conclude().directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
         final String stored = Files.isDirectory(dir) ? StoredMachine.nameOf(new MappedStorageIo(), dir, snapshots) : null;

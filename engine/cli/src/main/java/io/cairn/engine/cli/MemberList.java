@@ -7,9 +7,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * {@code N=HOST:PORT,…}: members and where they are, as a person writes them.
- */
+/** Parses and validates member lists of the form {@code N=HOST:PORT,…}. */
 final class MemberList {
     private static final int PORT_MAX = 65_525;
 
@@ -17,10 +15,9 @@ final class MemberList {
     }
 
     /**
-     * Read a list.
+     * Parses a member list into endpoints, sorted by member id.
      *
-     * @return endpoints by id, in ascending order.
-     * @throws IllegalArgumentException with a sentence for a person.
+     * @throws IllegalArgumentException if the list is invalid; its message is meant for the user.
      */
     static Map<Integer, String> parse(final String text) {
         final Map<Integer, String> members = new TreeMap<>();
@@ -41,7 +38,7 @@ final class MemberList {
         return Collections.unmodifiableMap(members);
     }
 
-    /** Read a member's id. */
+    /** Parses a member id and checks its range. */
     static int id(final String text) {
         final int id = number(text);
         if (id < 0 || id >= Membership.MEMBERS_MAX) {
@@ -50,7 +47,7 @@ final class MemberList {
         return id;
     }
 
-    /** Is this a place where a member can be? */
+    /** Throws unless the endpoint is HOST:PORT with a port that leaves room for the member's ten consecutive ports. */
     static void checkEndpoint(final String endpoint) {
         final int port = Endpoints.port(endpoint);
         if (port < 1 || port > PORT_MAX) {
@@ -59,7 +56,7 @@ final class MemberList {
         }
     }
 
-    /** @param endpoints HOST:PORT, separated by commas. */
+    /** Validates a comma-separated list of HOST:PORT endpoints. */
     static void checkEndpoints(final String endpoints) {
         for (final String endpoint : endpoints.split(",", -1)) {
             checkEndpoint(endpoint.strip());

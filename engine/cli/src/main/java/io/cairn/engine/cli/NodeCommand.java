@@ -25,9 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn node}: a member of a cluster, until it is told to stop.
- */
+/** Implements {@code cairn node}, which runs a cluster member until it receives SIGTERM or SIGINT. */
 @Command(
     name = "node",
     description = "Runs a cluster member until SIGTERM or SIGINT; a leader transfers leadership before it stops.",
@@ -128,7 +126,7 @@ final class NodeCommand implements Runnable {
         return new ParameterException(spec.commandLine(), message);
     }
 
-    /** What the command line says comes before. */
+    /** Reads the {@code node.*} keys of the configuration file. Options on the command line take precedence. */
     private void readFile() {
         final ConfigurationFile file = ConfigurationFile.read(configuration.file);
         for (final String name : file.names()) {
@@ -197,7 +195,10 @@ final class NodeCommand implements Runnable {
         }
     }
 
-    /** One call for all of them, where the media driver would ask each of up to five: most have nothing. Read when its first class is loaded. */
+    /**
+     * Makes Aeron's media driver poll all its sockets with one selector call, instead of reading up to five mostly idle sockets one by one. The
+     * property must be set before the driver's classes load.
+     */
     private static void askSocketsTogether() {
         if (System.getProperty(TransportPoller.ITERATION_THRESHOLD_PROP_NAME) == null) {
             System.setProperty(TransportPoller.ITERATION_THRESHOLD_PROP_NAME, "0");
@@ -248,7 +249,7 @@ final class NodeCommand implements Runnable {
         return KvNode.conclude(() -> StorageEngine.launch(machine.context(directory, configuration).cluster(cluster)));
     }
 
-    /** Keeps members running, and closes them. One thread. */
+    /** Monitors the running members until a signal arrives or one fails, and then closes them. Not thread-safe. */
     private static final class Watch implements AutoCloseable {
         private final Console console;
         private final List<StorageEngine> engines = new ArrayList<>();

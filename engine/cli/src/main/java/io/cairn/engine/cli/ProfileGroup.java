@@ -24,9 +24,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 
-/**
- * {@code cairn profile list|show|explain}.
- */
+/** Implements {@code cairn profile list|show|explain}, which display configuration profiles and effective settings. */
 @Command(
     name = "profile",
     description = "Shows the configuration profiles, and where each value in effect comes from.",

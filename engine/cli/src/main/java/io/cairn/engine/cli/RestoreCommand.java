@@ -19,9 +19,7 @@ import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.List;
 
-/**
- * {@code cairn restore}: a new data directory from a backup.
- */
+/** Implements {@code cairn restore}, which creates a new data directory from a backup. */
 @Command(
     name = "restore",
     description = "Creates a new data directory from a backup; every byte is checked. If it is interrupted, run it again.",

@@ -16,14 +16,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The value of {@code restore --until}: an index, or a time as people type it. Text that could mean two moments is refused.
+ * The parsed value of {@code restore --until}: a log index, or a time in one of several common formats. Ambiguous times are rejected.
  *
- * @param index last entry to include, if there is no time.
- * @param time  null for an index.
+ * @param index the last log entry to restore; used only if {@code time} is null.
+ * @param time the time to restore to; null if an index was given.
  */
 record RestorePoint(long index, Instant time) {
     private static final Pattern INDEX = Pattern.compile("\\d+|\\d{1,3}([,_ ]\\d{3})+");
-    /** Seconds, or milliseconds as {@code cairn wal dump} prints them. */
+    /** Matches a Unix time after an at sign: seconds, or milliseconds as printed by {@code cairn wal dump}. */
     private static final Pattern EPOCH = Pattern.compile("@(?:(\\d{1,10})|(\\d{13}))");
     private static final Pattern AGO = Pattern.compile("(?i)(\\d{1,6}) ?(s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?) ago");
     private static final String DAY = "(?<day>today|yesterday|\\d{4}[-/.]\\d{1,2}[-/.]\\d{1,2})";
@@ -32,8 +32,10 @@ record RestorePoint(long index, Instant time) {
     private static final String EXAMPLES = "give an index, or a time such as '2026-03-14 09:30:00', 2026-03-14T08:30:00Z or '10 minutes ago'";
 
     /**
-     * @param now gives relative times their meaning, and its zone to times without one.
-     * @throws IllegalArgumentException with the cause and a remedy.
+     * Parses an index or a time.
+     *
+     * @param now the base for relative times, and the source of the default time zone.
+     * @throws IllegalArgumentException if the text is invalid or ambiguous; its message suggests a remedy.
      */
     static RestorePoint parse(final String typed, final ZonedDateTime now) {
         final String text = typed.replaceAll("[\\h\\s]+", " ").strip();
@@ -97,7 +99,10 @@ record RestorePoint(long index, Instant time) {
         return LocalTime.of(hour, Integer.parseInt(time.group("minute")), second, nanos);
     }
 
-    /** An offset decides even if a name follows it, as Java and Go print times. Abbreviations such as CST name several zones. */
+    /**
+     * Parses a time zone. An offset takes precedence over a name that follows it, as in times printed by Java and Go. Abbreviations such as CST are
+     * rejected as ambiguous.
+     */
     private static ZoneId zone(final String text) {
         if (text.matches("(?i)(z|(utc|gmt)([+-][\\d:]+)?|[+-][\\d:]+)(\\[.*]| [a-z]+)?")) {
             return ZoneId.of(text.split("[\\[ ]")[0].toUpperCase(Locale.ROOT));

@@ -2,7 +2,7 @@ package io.cairn.engine.cli;
 
 import java.util.concurrent.TimeUnit;
 
-/** Counts the rows of an export or import, shows them on a terminal, and ends the work on SIGINT or SIGTERM. One thread. */
+/** Counts the rows of an export or import, shows progress on a terminal, and aborts the operation on SIGINT or SIGTERM. Not thread-safe. */
 final class RowProgress {
     private static final int CHECK_ROWS = 256;
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -13,7 +13,7 @@ final class RowProgress {
     private long rows;
     private long shownNs = System.nanoTime();
 
-    /** @param total 0 if it is not known. */
+    /** @param total the expected number of rows; 0 if unknown. */
     RowProgress(final Console console, final String verb, final long total) {
         this.console = console;
         this.verb = verb;

@@ -31,7 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * {@code cairn snapshot list|show|verify|take}: all but the last read the directory of a node that runs or is stopped, and change nothing.
+ * Implements {@code cairn snapshot list|show|verify|take}. All except {@code take} are read-only, and work on the directory of a running or stopped
+ * node.
  */
 @Command(name = "snapshot", description = "Lists, shows, verifies and takes the snapshots of a node.", synopsisSubcommandLabel = "COMMAND")
 final class SnapshotGroup {
@@ -148,7 +149,7 @@ final class SnapshotGroup {
                 root.console().err().println("verifying " + name);
             }
             final List<SnapshotFinding> found = verifier.verifyChain(dir, name, known);
-            // After the verification, during which a running node may have removed the end of the chain.
+            // List the snapshots again, because a running node may have deleted old ones during the verification.
             final Survey survey = verifier.survey(dir);
             final boolean isPart = survey.parts().contains(name);
             final boolean isRestorable = found.isEmpty() && survey.oldestNeeded().containsKey(name);
@@ -209,7 +210,7 @@ final class SnapshotGroup {
             final CompletableFuture<SnapshotManifest> taken = node.engine().takeSnapshot();
             final IdleStrategy backoff = KvTarget.newIdleStrategy();
             while (!taken.isDone() && node.engine().isServing()) {
-                // In invoker mode this is what drives the engine.
+                // In invoker mode the engine has no threads of its own, so this call runs it.
                 backoff.idle(node.engine().doWork());
             }
             manifest = taken(taken, node);
@@ -244,7 +245,9 @@ final class SnapshotGroup {
         return names;
     }
 
-    /** Parts come last where the snapshot that needs them is still being received. */
+    /**
+     * Returns the newest snapshot that is not merely a part of another. Parts can be the newest directories while a snapshot transfer is in progress.
+     */
     private static String newest(final List<String> names, final Survey survey) {
         return names.stream().filter(name -> !survey.parts().contains(name)).reduce((older, newer) -> newer).orElse(names.get(names.size() - 1));
     }

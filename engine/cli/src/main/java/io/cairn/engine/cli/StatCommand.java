@@ -17,9 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * {@code cairn stat}: the live counters of another process, once or again and again.
- */
+/** Implements {@code cairn stat}, which shows the live counters of a node in another process, once or periodically. */
 @Command(name = "stat", description = "Shows the live counters and the distinct errors of a node that runs in another process.")
 final class StatCommand implements Runnable {
     @ParentCommand
@@ -60,7 +58,7 @@ final class StatCommand implements Runnable {
             if (i > 0) {
                 pause();
             }
-            // Opened each time, so that a node that started again is followed.
+            // Reopen the counters file each time, so that a restarted node is picked up.
             try (CountersView view = CountersView.open(file)) {
                 root.console().answer(root.isJson() ? report.json(view) : report.text(view, watchSeconds != null));
             }

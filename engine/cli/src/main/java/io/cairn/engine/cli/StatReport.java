@@ -13,9 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Renders the counters of a node, for a person with rates since the rendering before, or as JSON. One thread.
- */
+/** Formats a node's counters as JSON, or as text with the rates since the previous report. Not thread-safe. */
 final class StatReport {
     private static final String[] STATES = {"starting", "running", "failed", "closed"};
 
@@ -41,7 +39,7 @@ final class StatReport {
         final long nowNs = System.nanoTime();
         final double seconds = (nowNs - previousNs) / 1e9;
         if (view.nodeStartMs() != previousStartMs) {
-            // Another life, which counts from zero.
+            // The node has restarted and its counters were reset, so discard the previous samples.
             previous.clear();
             previousHistograms = List.of();
             previousStartMs = view.nodeStartMs();
@@ -87,7 +85,7 @@ final class StatReport {
         return samples.stream().filter(sample -> sample.counter() == EngineCounter.THREADING).findFirst().map(StatReport::written).orElse("unknown");
     }
 
-    /** As {@code threading.mode} names it. */
+    /** Returns the name of a threading mode, as used in the setting {@code threading.mode}. */
     private static String threading(final long value) {
         final ThreadingMode[] modes = ThreadingMode.values();
         return value >= 0 && value < modes.length ? modes[(int)value].name().toLowerCase(Locale.ROOT) : "unknown";

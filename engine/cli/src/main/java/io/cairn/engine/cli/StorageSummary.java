@@ -7,9 +7,11 @@ import io.cairn.snapshot.plan.Reason;
 import java.util.List;
 import java.util.Locale;
 
-/** What the counters say about snapshots, stalls and the disk, in words. A node of an earlier release lacks them, and gets no summary. */
+/** Summarizes a node's counters for snapshots, write stalls and disk usage. Nodes of earlier releases lack these counters, so they get no summary. */
 final class StorageSummary {
-    /** By the numbers in {@link EngineCounter#SNAPSHOT_REASON}, and named as the counters of snapshots by reason are. */
+    /**
+     * The names of snapshot reasons, indexed by the value of {@link EngineCounter#SNAPSHOT_REASON}. They match the labels of the per-reason counters.
+     */
     private static final List<String> REASON_NAMES =
         List.of("none", "entries", "log-size", "ratio", "interval", "log-full", "request", "cache", "replay", "idle", "space", "retry");
     private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
@@ -47,7 +49,7 @@ final class StorageSummary {
         });
     }
 
-    /** Adds fields to the object that is open. */
+    /** Adds the summary's fields to the current JSON object. */
     void putInto(final Json json) {
         if (isAvailable()) {
             json.put("snapshotReason", reasonName(value(EngineCounter.SNAPSHOT_REASON)))

@@ -10,7 +10,7 @@ import picocli.CommandLine.ScopeType;
 
 import java.nio.file.Path;
 
-/** The options that name a data directory or a cluster, for the commands that read and write its keys. */
+/** The options that select a data directory or a cluster, shared by the commands that read and write keys. */
 final class StoreOptions {
     @Option(names = "--data-dir", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Data directory.")
     private Path dataDir;
@@ -49,7 +49,11 @@ final class StoreOptions {
         return readFrom == ReadFrom.LOCAL;
     }
 
-    /** @param isNamed true if the command resumes a named session. */
+    /**
+     * Opens the data directory or connects to the cluster that the options select.
+     *
+     * @param isNamed true if the command uses a named session.
+     */
     KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
         if (cluster != null) {
             return openCluster(command, console, purpose, isNamed);

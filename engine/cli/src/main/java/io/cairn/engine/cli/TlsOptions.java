@@ -10,7 +10,7 @@ import picocli.CommandLine.ScopeType;
 import java.nio.file.Path;
 import java.util.List;
 
-/** {@code --cacert}, {@code --cert} and {@code --key}, for every command that uses the network. */
+/** The options {@code --cacert}, {@code --cert} and {@code --key}, shared by all commands that use the network. */
 public final class TlsOptions {
     @Option(names = "--cacert", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "PEM file with the trusted CAs, for TLS.")
     Path caFile;
@@ -21,16 +21,20 @@ public final class TlsOptions {
     @Option(names = "--key", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "PEM file with the private key of that certificate.")
     Path keyFile;
 
-    /** No option is given yet. */
+    /** Creates an instance with no options set, for picocli to fill in. */
     public TlsOptions() {
     }
 
-    /** @return the first of these options that the command line has, or null. */
+    /** Returns the name of the first of these options that was given, or null if none was. */
     public String firstGiven() {
         return caFile != null ? "--cacert" : certificateFile != null ? "--cert" : keyFile != null ? "--key" : null;
     }
 
-    /** @throws ParameterException if only some of the three are given. */
+    /**
+     * Checks that either all three options or none were given.
+     *
+     * @throws ParameterException if only some were given.
+     */
     public void check(final CommandLine command) {
         final String missing = caFile == null ? "--cacert" : certificateFile == null ? "--cert" : keyFile == null ? "--key" : null;
         if (missing != null && firstGiven() != null) {
@@ -38,17 +42,17 @@ public final class TlsOptions {
         }
     }
 
-    /** @return the context, with TLS if the options are given. */
+    /** Enables TLS on a client's context if the options were given, and returns the context. */
     public CairnClientContext apply(final CairnClientContext context) {
         return caFile == null ? context : context.tls(caFile, certificateFile, keyFile);
     }
 
-    /** @return the context, with TLS if the options are given. */
+    /** Enables TLS on a member's context if the options were given, and returns the context. */
     public ClusterContext apply(final ClusterContext context) {
         return caFile == null ? context : context.tls(caFile, certificateFile, keyFile);
     }
 
-    /** @return the options as arguments for another process. */
+    /** Returns these options as command-line arguments for a child process. */
     public List<String> arguments() {
         return caFile == null ? List.of() : List.of("--cacert=" + caFile, "--cert=" + certificateFile, "--key=" + keyFile);
     }

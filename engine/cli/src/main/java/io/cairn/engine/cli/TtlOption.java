@@ -4,7 +4,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code --ttl}, for the commands that set keys. */
+/** The {@code --ttl} option, shared by the commands that write keys. */
 final class TtlOption {
     private static final long NS_PER_MS = 1_000_000;
 
@@ -12,7 +12,7 @@ final class TtlOption {
         description = "Time to live of the keys that are set, such as 30s, 15m or 7d (default: they never expire).")
     private long ms;
 
-    /** A number without a unit would be nanoseconds, which nobody means here. */
+    /** Parses a time to live into milliseconds. A unit is required, because a bare number would be read as nanoseconds. */
     static final class Millis implements ITypeConverter<Long> {
         @Override
         public Long convert(final String value) {
@@ -24,7 +24,7 @@ final class TtlOption {
         }
     }
 
-    /** @return 0 for none. */
+    /** Returns the time to live in milliseconds, or 0 if the keys never expire. */
     long ms() {
         return ms;
     }

@@ -28,7 +28,7 @@ final class VersionScan {
         return Arrays.copyOf(query.byteArray(), length);
     }
 
-    /** @return the ids by name, the default table first and the others in the order of their creation. */
+    /** Returns the table ids by name, with the default table first and the others in creation order. */
     static Map<String, Integer> tables(final Version version) {
         final KeyValueReplies reply = ask(version, listTablesQuery());
         if (reply.hasMore()) {
@@ -42,8 +42,10 @@ final class VersionScan {
     }
 
     /**
-     * @param range is moved on from page to page.
-     * @param rows  returns false to stop.
+     * Scans a range of a table page by page.
+     *
+     * @param range the range to scan. This method advances its start as it reads.
+     * @param rows receives each row, and returns false to stop the scan.
      */
     static void rows(final Version version, final int tableId, final ScanRange range, final Predicate<Row> rows) {
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();

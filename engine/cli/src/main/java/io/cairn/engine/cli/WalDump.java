@@ -13,9 +13,7 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Locale;
 
-/**
- * Shows the segments of a log and the records in them, as lines or as one JSON document that is written as it is read. One thread.
- */
+/** Prints a log's segments and records, as text or as one streamed JSON document. Not thread-safe. */
 final class WalDump {
     private static final String[] TYPES = {"0", "COMMAND", "NO_OP", "CONFIGURATION", "TICK", "SESSION"};
 
@@ -33,7 +31,7 @@ final class WalDump {
         out = root.console().out();
     }
 
-    /** Which records to show. */
+    /** The options of {@code wal dump} that select which records to print. */
     static final class Selection {
         @Option(names = "--from", paramLabel = "INDEX", defaultValue = "0", description = "First index to show (default: the first of the log).")
         private long from;

@@ -19,9 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * {@code cairn wal dump|verify|replay}: reads the log of a node and changes nothing.
- */
+/** Implements {@code cairn wal dump|verify|replay}, which read a node's log without modifying it. */
 @Command(name = "wal", description = "Shows, verifies and replays the write-ahead log of a node.", synopsisSubcommandLabel = "COMMAND")
 final class WalGroup {
     private static final String ROOM = "wal";

@@ -18,9 +18,7 @@ import java.util.Locale;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/**
- * Applies a stored log once more and shows the digests of the state, alone or beside those of another run. One thread.
- */
+/** Replays a stored log into a state machine and prints the state's digests, optionally comparing them with those of another run. Not thread-safe. */
 final class WalReplay {
     private static final int LOOK_ENTRIES = 1 << 14;
     private static final long PROGRESS_NS = 1_000_000_000L;
@@ -33,7 +31,7 @@ final class WalReplay {
     private Taken firstDifference;
     private int comparedCount;
 
-    /** A digest of this run. */
+    /** A state digest that this replay computed at a log index. */
     private record Taken(long index, long term, long digest) {
         private String hex() {
             return WalReplay.hex(digest);
@@ -46,7 +44,7 @@ final class WalReplay {
         this.root = root;
     }
 
-    /** What to replay. */
+    /** The command-line options of {@code wal replay}. */
     static final class Options {
         @Option(names = "--machine", paramLabel = "CLASS",
             description = "State machine to apply the entries to: a class that implements io.cairn.fsm.StateMachine, or a Supplier of one "

@@ -26,9 +26,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
 
-/**
- * {@code cairn watch}: what a cluster commits, as it does.
- */
+/** Implements {@code cairn watch}, which prints a cluster's changes as they are committed. */
 @Command(
     name = "watch",
     description = "Prints every change that a cluster commits, in order and once, until it is interrupted; it continues across failovers.",
@@ -113,7 +111,7 @@ final class WatchCommand implements Runnable {
             historyId = stream::historyId;
             int passed = 0;
             while (!interruption.isRequested() && !root.console().isGone() && printed < limit) {
-                // One at a time where there is a limit, which may lie within what has come.
+                // With --limit, poll one entry at a time so that the command stops when the limit is reached.
                 passed = stream.poll(handler, limit == Long.MAX_VALUE ? LIMIT : 1, passed == 0 ? WAIT : Duration.ZERO);
                 if (passed == ChangeStream.COMPACTED) {
                     throw new CliFailure("entry " + stream.nextIndex() +
@@ -131,7 +129,7 @@ final class WatchCommand implements Runnable {
         }
     }
 
-    /** @return how far the cluster has come, as far as any member that was named knows. */
+    /** Returns the highest commit index reported by the members listed in {@code --cluster}. */
     private long committedIndex(final CairnClient client) {
         long index = -1;
         RuntimeException failure = null;
@@ -183,7 +181,7 @@ final class WatchCommand implements Runnable {
         printed++;
     }
 
-    /** A command of another state machine: its bytes. */
+    /** Prints the raw bytes of a command for a custom state machine. */
     private void print(final long index, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
         final byte[] bytes = new byte[length];
         command.getBytes(offset, bytes);
@@ -204,7 +202,7 @@ final class WatchCommand implements Runnable {
         root.console().out().println(json.endObject());
     }
 
-    /** A table that is gone has no name any more. */
+    /** Returns a table's name, or "table-ID" if the table has since been dropped. */
     private String nameOf(final int tableId, final KeyValueStore store) {
         if (!tableNames.containsKey(tableId)) {
             tableNames.put(tableId, "table-" + tableId);
@@ -212,7 +210,7 @@ final class WatchCommand implements Runnable {
                 try {
                     tableNames.put(store.table(name).id(), name);
                 } catch (final KeyValueException ex) {
-                    // Dropped meanwhile.
+                    // The table was dropped after it was listed.
                 }
             }
         }

@@ -1,2 +1,5 @@
-/** The command line {@code cairn}. All commands share the exit codes, one line for an error, and {@code --json} alone on standard output. */
+/**
+ * The {@code cairn} command-line program. All commands use the same exit codes and report an error in one line. With {@code --json}, standard output
+ * contains only JSON.
+ */
 package io.cairn.engine.cli;
