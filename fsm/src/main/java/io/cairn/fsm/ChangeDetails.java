@@ -14,6 +14,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * </pre>
  *
  * <p>Owned by the thread that applies entries.
+ *
+ * @hidden
  */
 public final class ChangeDetails {
     /** Item kind: the key had expired and was removed before the command took effect. */

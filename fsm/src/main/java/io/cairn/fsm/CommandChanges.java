@@ -17,6 +17,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 /**
  * Iterates over the changes that a key-value command makes when it takes effect: {@code while (changes.next()) …}. A batch yields one change per
  * operation, and any other command yields one change. This is a flyweight over the command's bytes. Not thread-safe.
+ *
+ * @hidden
  */
 public final class CommandChanges {
     /** The type of a change. */

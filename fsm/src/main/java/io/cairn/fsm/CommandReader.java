@@ -24,6 +24,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 /**
  * A flyweight that decodes a command or query in place and validates every length and limit, so that its fields are safe to use. The same code checks
  * a command before it is logged and when it is applied; only the value length limit differs. Not thread-safe.
+ *
+ * @hidden
  */
 public final class CommandReader {
     private final int keyBytesMax;

@@ -7,6 +7,8 @@ import org.agrona.ExpandableArrayBuffer;
 /**
  * Rewrites an applied key-value command into an equivalent one for change stream consumers. Each method re-wraps its {@code command} argument over
  * the result, which is valid until the next call. Not thread-safe.
+ *
+ * @hidden
  */
 public final class CommandRewriter {
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);

@@ -9,6 +9,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>Each step consumes eight bytes and is a bijection of the state (xor, multiplication by an odd constant, xor-shift), so two inputs that differ in
  * only one word never collide. The hash is meant for comparing replicas. It is not cryptographic and does not resist deliberate collisions.
+ *
+ * @hidden
  */
 public final class ContentHash {
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;

@@ -6,6 +6,8 @@ package io.cairn.fsm;
  *
  * <p>The history is bounded. When it is full, every second record in the older half is dropped, so it reaches far back with decreasing resolution. A
  * coarser record can only make the set of changed pages larger; it never hides a change.
+ *
+ * @hidden
  */
 public final class EpochHistory {
     /** The maximum number of (index, epoch) records. */

@@ -11,6 +11,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 /**
  * Encodes a multi-get query for one table into the caller's buffer. Call {@link #begin}, add the keys, and finish with {@link #length()}. The reply
  * has one row for each key that exists, in query order. Does not allocate, and is not thread-safe.
+ *
+ * @hidden
  */
 public final class KeyValueLookup {
     private final MessageHeaderEncoder header = new MessageHeaderEncoder();

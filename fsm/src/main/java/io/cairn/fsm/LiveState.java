@@ -16,6 +16,8 @@ import java.util.function.Predicate;
  *
  * <p>The log time and the set of tables may come from a later entry than the version. This is safe because both are stored after that entry's
  * changes. A read that passes validation accessed nothing that changed in between, so its result is also correct as of the later entry.
+ *
+ * @hidden
  */
 public final class LiveState {
     /** Returned by {@link #bufferedValue} if a concurrent write invalidated the read. Compare it by identity. */

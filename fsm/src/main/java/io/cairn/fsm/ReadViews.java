@@ -10,6 +10,8 @@ import io.cairn.fsm.page.Tables;
  *
  * <p>The index and time (a {@code Moment}) are published before the frozen root, and the previous pair is kept. A reader that races with a freeze
  * therefore finds the pair for its root without waiting for the Applier. It retries only if two freezes overtake it.
+ *
+ * @hidden
  */
 public final class ReadViews {
     private static final int ATTEMPTS_MAX = 1_000;

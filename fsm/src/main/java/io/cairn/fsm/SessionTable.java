@@ -14,6 +14,8 @@ import org.agrona.collections.Long2ObjectHashMap;
  * neither the acknowledgement nor the deadline, so that a replica restored from a snapshot reaches the same state as the others.
  *
  * <p>See Ongaro's dissertation, section 6.3.
+ *
+ * @hidden
  */
 public final class SessionTable {
     /** The name of the reserved table that stores sessions. */

@@ -20,6 +20,8 @@ import java.lang.invoke.VarHandle;
  * more memory or a machine exceeded its bound. Such entries are applied using the reserve, and only later commands are rejected. Half of the reserve
  * may also hold a command's copy-on-write pages, which are reclaimed once no snapshot or view needs the originals. Only the command's
  * {@link StateMachine#pagesGrowth growth} must fit under the admission limit.
+ *
+ * @hidden
  */
 public final class StateAdmission {
     private static final VarHandle RELEASED;

@@ -19,6 +19,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  *
  * <p>Keys that have expired at the digest's log time are excluded, even if they have not been evicted yet. The expiry index is excluded too, because
  * it is derived from the values. The hashes of the tables are summed, so the order in which the tables were created does not matter.
+ *
+ * @hidden
  */
 public final class StateDigest {
     /** The fixed cost of hashing a row, expressed in bytes for the work budget of {@link #doWork}. */

@@ -2,7 +2,11 @@ package io.cairn.snapshot;
 
 import io.cairn.fsm.page.PageArena;
 
-/** Creates the arena that a snapshot is restored into. A restore calls it once for each snapshot that it tries. */
+/**
+ * Creates the arena that a snapshot is restored into. A restore calls it once for each snapshot that it tries.
+ *
+ * @hidden
+ */
 @FunctionalInterface
 public interface ArenaFactory {
     /**

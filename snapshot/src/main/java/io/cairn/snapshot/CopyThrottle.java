@@ -6,7 +6,11 @@ import io.cairn.wal.io.IoBudget;
 import java.nio.file.Path;
 import java.util.function.LongPredicate;
 
-/** Limits the rate of a copy by parking its thread, and aborts the copy if that thread is interrupted. Not thread-safe. */
+/**
+ * Limits the rate of a copy by parking its thread, and aborts the copy if that thread is interrupted. Not thread-safe.
+ *
+ * @hidden
+ */
 public final class CopyThrottle implements ReadPace {
     private final Pacer pacer;
     private final boolean isLimited;

@@ -10,6 +10,7 @@ import io.cairn.fsm.page.Tables;
  * @param tables the restored tables, with their original page ids and epochs. The caller owns them and their arena.
  * @param source the state machine's own files, already verified. Read them before the next snapshot is published.
  * @param bytesRead how many bytes the restore read from disk.
+ * @hidden
  */
 public record LoadedSnapshot(SnapshotManifest manifest, Tables tables, SnapshotSource source, long bytesRead) {
 }

@@ -14,6 +14,8 @@ import io.cairn.snapshot.cache.FramePool;
  * if {@link #needsSnapshot()} and slow down if {@link #isDirtyFull()}. {@link SnapshotStore#doWork} warms the cache and releases unused memory.
  *
  * <p>Thread-safe. The memory is returned to the operating system when the last arena is closed.
+ *
+ * @hidden
  */
 public final class PageCache {
     private static final int EXTENT_BYTES_DEFAULT = 4 << 20;

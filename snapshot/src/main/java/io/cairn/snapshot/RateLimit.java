@@ -5,6 +5,8 @@ import io.cairn.snapshot.pace.Pacer;
 /**
  * Limits a byte rate, using times supplied by the caller: after n bytes, nothing is allowed for n / rate seconds. A caller that wakes up to 2 ms late
  * catches up, but idle time earns no credit, so there are no bursts. Not thread-safe.
+ *
+ * @hidden
  */
 public final class RateLimit {
     private final Pacer pacer;

@@ -3,6 +3,8 @@ package io.cairn.snapshot;
 /**
  * Throttles the reads that verify and restore a snapshot while the node is serving. Reading a gigabyte at full speed would take a core and memory
  * bandwidth away from client requests. Opening a store is not throttled, because no client is served until it completes.
+ *
+ * @hidden
  */
 @FunctionalInterface
 public interface ReadPace {

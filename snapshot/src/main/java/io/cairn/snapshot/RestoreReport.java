@@ -9,6 +9,7 @@ import java.util.Optional;
  * @param loaded the newest intact snapshot, or empty if there is none.
  * @param skipped the names of newer snapshots that are damaged.
  * @param findings the damage in those snapshots, with file and offset. Report it to the operator even though the node starts.
+ * @hidden
  */
 public record RestoreReport(Optional<LoadedSnapshot> loaded, List<String> skipped, List<SnapshotFinding> findings) {
 }

@@ -8,6 +8,8 @@ import java.util.List;
 /**
  * Read-only access to a snapshot directory that another process may own. Unlike a {@link SnapshotStore}, it never deletes crash leftovers or renames
  * damaged snapshots; it only reports them. Not thread-safe.
+ *
+ * @hidden
  */
 public final class SnapshotArchive {
     private final SnapshotContext context;

@@ -9,7 +9,11 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
-/** Configures a {@link SnapshotStore}. Set the values that differ from the defaults, then call {@link #conclude()} to validate them. */
+/**
+ * Configures a {@link SnapshotStore}. Set the values that differ from the defaults, then call {@link #conclude()} to validate them.
+ *
+ * @hidden
+ */
 public final class SnapshotContext {
     private static final long UNTHROTTLED_SYNC_BYTES = 8L << 20;
     /** The fsync interval of an unthrottled snapshot if no commit waits for an fsync on the same disk. */

@@ -19,6 +19,8 @@ import java.util.function.Predicate;
  * count as damage. Any other error is thrown as a {@link StorageException} and changes nothing.
  *
  * <p>Runs on the store's thread. Any thread may read the counters.
+ *
+ * @hidden
  */
 public final class SnapshotDamage {
     private final SnapshotContext context;

@@ -10,6 +10,7 @@ import io.cairn.snapshot.format.StoredFile;
  * @param checksum the CRC32Cs of the file's blocks, folded in order: {@code c = CRC32C(c, block)}, starting from 0. The blocks of each kind of file
  *     are defined in {@code docs/formats/snapshot.md}.
  * @param linked true if the file is a hard link to an existing file, and so shares its sectors.
+ * @hidden
  */
 public record SnapshotFile(String name, long lengthBytes, int checksum, boolean linked) {
     /** Describes a file that this snapshot wrote itself and that shares no sectors with other files. */

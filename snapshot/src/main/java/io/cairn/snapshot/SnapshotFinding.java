@@ -13,6 +13,7 @@ import java.util.List;
  * @param offset the byte offset of the damage: exact if a single flipped bit explains it, otherwise the start of the damaged block.
  * @param page the id of the damaged page, or -1.
  * @param message a description of the defect.
+ * @hidden
  */
 public record SnapshotFinding(String snapshot, String file, long offset, int page, String message) {
     /** Converts the findings of one snapshot. */

@@ -24,6 +24,8 @@ import java.util.Map;
  *
  * <p>A crash leaves either a complete snapshot or a {@code .tmp} directory, which the next open deletes (see {@link Publication}). Runs on the
  * Snapshotter.
+ *
+ * @hidden
  */
 public final class SnapshotInstaller implements AutoCloseable {
     private final SnapshotContext context;

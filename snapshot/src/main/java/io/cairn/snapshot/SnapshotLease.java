@@ -8,6 +8,8 @@ import java.util.List;
 /**
  * Protects a snapshot and its chain from retention while their files are being read. A leased snapshot that turns out to be damaged is still
  * quarantined, and its paths then become invalid. Runs on the Snapshotter.
+ *
+ * @hidden
  */
 public final class SnapshotLease implements AutoCloseable {
     private final Path dir;

@@ -17,6 +17,7 @@ import io.cairn.snapshot.plan.SnapshotHistory;
  * <p>Log bytes count all bytes ever appended, so compacting the log does not affect the triggers. Not thread-safe.
  *
  * @deprecated the engine's planner also considers replay time and free disk space. This class exposes only its basic triggers.
+ * @hidden
  */
 @Deprecated
 public final class SnapshotPolicy {

@@ -7,6 +7,8 @@ import io.cairn.fsm.page.Tables;
 /**
  * Describes a snapshot to be written: a pinned root, the state machine's own data, and the log position. {@link SnapshotStore#begin} takes ownership
  * of the pin and the machine snapshot, and releases both whatever the outcome.
+ *
+ * @hidden
  */
 public final class SnapshotRequest {
     final long index;

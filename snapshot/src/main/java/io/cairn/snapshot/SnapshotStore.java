@@ -17,6 +17,8 @@ import java.util.Optional;
  *
  * <p>One thread uses the store at a time: first the thread that opens it, then the Snapshotter. Any thread may read {@link #releasableIndex()},
  * {@link #newestIndex()} and the counters.
+ *
+ * @hidden
  */
 public final class SnapshotStore implements AutoCloseable {
     private final SnapshotContext context;

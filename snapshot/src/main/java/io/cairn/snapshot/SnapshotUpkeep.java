@@ -18,6 +18,8 @@ import java.util.stream.Stream;
  * while a snapshot is being written, so that the files it depends on stay in place.
  *
  * <p>Runs on the Snapshotter. Any thread may read the counters.
+ *
+ * @hidden
  */
 public final class SnapshotUpkeep {
     private static final long UNSETTLED = -1;

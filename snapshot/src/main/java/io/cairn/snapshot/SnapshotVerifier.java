@@ -26,6 +26,8 @@ import java.util.Set;
  * between pages, every block of the other files, unexpected files, and the base of an incremental snapshot.
  *
  * <p>It never writes. Any thread may use it, but only one at a time.
+ *
+ * @hidden
  */
 public final class SnapshotVerifier {
     private static final int CATALOG_ATTEMPTS = 2;

@@ -26,6 +26,8 @@ import java.util.Optional;
  * sequentially whatever the shape of the trees. Pages that {@link Cleaning} copies from older files are merged into the same order.
  *
  * <p>Runs on the Snapshotter. Any thread may call {@link #state()}, {@link #bytesWritten()}, {@link #bytesExpected()} and {@link #requestCancel()}.
+ *
+ * @hidden
  */
 public final class SnapshotWriter {
     /** The phases of writing a snapshot. */

@@ -7,6 +7,8 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>The appender checks the alarm with one read and no fence, so it can miss an alarm that is set at the same instant. After setting a new alarm,
  * the waiter must therefore park briefly and check the log again. Its long parks must have a timeout.
+ *
+ * @hidden
  */
 public final class AppendAlarm {
     private static final long OFF = Long.MAX_VALUE;

@@ -8,7 +8,11 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Formats log directories, and distinguishes an existing log from an empty directory, a log with lost files and an unrelated directory. */
+/**
+ * Formats log directories, and distinguishes an existing log from an empty directory, a log with lost files and an unrelated directory.
+ *
+ * @hidden
+ */
 public final class LogFormat {
     private LogFormat() {
     }

@@ -5,7 +5,11 @@ import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 
-/** Changes the incarnation of a log that is not open. */
+/**
+ * Changes the incarnation of a log that is not open.
+ *
+ * @hidden
+ */
 public final class LogIncarnation {
     private LogIncarnation() {
     }

@@ -25,6 +25,8 @@ import java.util.TreeMap;
  * above it is treated as the end of the log.
  *
  * <p>Not thread-safe. I/O errors are thrown as {@link io.cairn.wal.io.StorageException}.
+ *
+ * @hidden
  */
 public final class LogReader implements AutoCloseable {
     private static final int METADATA_RECORD = 1;

@@ -25,6 +25,8 @@ import java.util.function.LongFunction;
  * <p>If the segment that held a record is lost, the record goes into a new segment. That segment is fsynced and named while it is still empty, so
  * after a crash the next open sees a segment whose records are missing. The record is then written as above. A segment's footer is written only after
  * all its damage is repaired and all its records are fsynced.
+ *
+ * @hidden
  */
 public final class LogRepair {
     /** Result of {@link #repair}: the record has been restored and fsynced. */

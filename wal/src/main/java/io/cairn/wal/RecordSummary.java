@@ -17,6 +17,7 @@ import java.nio.file.Path;
  * @param payloadLength the payload's length in bytes, or 0 if the stored length is invalid.
  * @param payload a view of the payload, valid only during the visitor's call.
  * @param problem null for a valid record. Otherwise it describes the defect, and the other fields are unverified.
+ * @hidden
  */
 public record RecordSummary(
     Path file,

@@ -19,6 +19,8 @@ import java.util.function.LongSupplier;
 /**
  * Preallocates log segments for the appender, and recycles or deletes compacted ones. It may block on disk I/O, so the engine runs it on its own
  * thread. Tests and {@link WalContext#prepareInline()} call it directly. Its monitor serializes the calls that do I/O.
+ *
+ * @hidden
  */
 public final class SegmentAllocator implements Agent {
     static final int RETIRED_CAPACITY = 1024;

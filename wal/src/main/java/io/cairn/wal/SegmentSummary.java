@@ -14,6 +14,7 @@ import java.nio.file.Path;
  * @param generation the truncation generation in which the segment was first used.
  * @param createdMs the time at which the segment was prepared, in milliseconds since the epoch.
  * @param problem the reason why the segment is {@link State#DAMAGED}, or null in any other state.
+ * @hidden
  */
 public record SegmentSummary(
     Path file,

@@ -13,6 +13,8 @@ import java.util.List;
 /**
  * Inspects a log directory without locking or modifying it, to dump records or examine a damaged log. Not thread-safe. I/O errors are thrown as
  * {@link io.cairn.wal.io.StorageException}.
+ *
+ * @hidden
  */
 public final class WalInspector {
     private final StorageIo storageIo;

@@ -15,6 +15,8 @@ import java.util.List;
  *
  * <p>A finding that no crash can cause counts as damage even if recovery repairs it. That applies to anything in {@code identity} and {@code stable}.
  * In a cleanly closed log it applies to all files except the spares, which are recycled without an fsync.
+ *
+ * @hidden
  */
 public final class WalRehearsal {
     private static final int SEGMENT_BYTES = 16 * SegmentDescriptor.PAGE_LENGTH;

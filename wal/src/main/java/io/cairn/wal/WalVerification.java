@@ -11,6 +11,7 @@ import java.util.List;
  * @param lastIndex the log's last index, or -1 if no segment is in use.
  * @param findings the problems found, ordered by file and offset.
  * @param leftovers the harmless effects of a crash, which the next open removes without losing data. Only {@link WalRehearsal} reports any.
+ * @hidden
  */
 public record WalVerification(
     int segmentCount, long recordCount, long firstIndex, long lastIndex, List<WalFinding> findings, List<WalFinding> leftovers) {

@@ -19,6 +19,8 @@ import java.util.List;
  * that are not zero. It takes no lock and modifies nothing. If the log is being appended to, its unfinished end appears as findings.
  *
  * <p>Each verification uses its own instance, on the calling thread.
+ *
+ * @hidden
  */
 public final class WalVerifier {
     private final StorageIo storageIo;

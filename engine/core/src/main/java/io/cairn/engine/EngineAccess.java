@@ -29,6 +29,8 @@ import java.util.function.LongSupplier;
  * Exposes package-private parts of the engine to tools, the simulator and tests. Not part of the public API.
  *
  * <p>Unless a method says otherwise, call it on the thread that drives the engine.
+ *
+ * @hidden
  */
 public final class EngineAccess {
     private EngineAccess() {

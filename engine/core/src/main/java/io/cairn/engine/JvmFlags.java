@@ -8,6 +8,8 @@ import java.util.List;
 /**
  * Checks that the JVM was started with the flags that off-heap access needs, so that a missing flag gives a clear error at startup. It only queries
  * the module system.
+ *
+ * @hidden
  */
 public final class JvmFlags {
     private JvmFlags() {

@@ -17,6 +17,8 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
  *
  * <p>A parent page is never older than its children, so the cost is proportional to the amount of change. Iteration does not allocate, and can pause
  * after any leaf as long as the pin is held. Owned by the thread that holds the pin.
+ *
+ * @hidden
  */
 public final class ChangedRanges {
     private final PageArena arena;

@@ -5,6 +5,8 @@ package io.cairn.fsm.page;
  *
  * <p>An extent must stay at the same address until {@link #close()}, because reader threads access pages by raw address. Owned by the thread that
  * owns the arena.
+ *
+ * @hidden
  */
 public interface ExtentSource extends AutoCloseable {
     /**

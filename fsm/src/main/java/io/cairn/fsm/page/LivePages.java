@@ -1,6 +1,10 @@
 package io.cairn.fsm.page;
 
-/** A set of page ids, stored as a bitmap of fixed size. */
+/**
+ * A set of page ids, stored as a bitmap of fixed size.
+ *
+ * @hidden
+ */
 public final class LivePages {
     private final long[] words;
     private final int pageCount;

@@ -13,6 +13,8 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
  *
  * <p>The batch remembers the slots that each descent followed (its route), as a hint for the subsequent operation. The tree verifies the hint, so
  * prefetching never affects results. Does not allocate. Used by one thread: the writer, or a reader of pinned trees.
+ *
+ * @hidden
  */
 public final class LookupBatch {
     /** The maximum number of keys that one batch prefetches into the CPU cache. */

@@ -7,7 +7,11 @@ import static io.cairn.fsm.page.OptimisticTree.ABSENT;
 import static io.cairn.fsm.page.OptimisticTree.CONFLICT;
 import static io.cairn.fsm.page.OptimisticTree.SEARCH_CONFLICT;
 
-/** Iterates in one direction over the entries of an {@link OptimisticTree} at a fixed version. Not thread-safe. */
+/**
+ * Iterates in one direction over the entries of an {@link OptimisticTree} at a fixed version. Not thread-safe.
+ *
+ * @hidden
+ */
 public final class OptimisticCursor {
     private final OptimisticTree tree;
     private final long version;

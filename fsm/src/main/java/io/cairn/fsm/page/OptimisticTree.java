@@ -20,6 +20,8 @@ import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
  * <p>If the arena has a page cache, the caller must hold a {@link PageArena#enter() guard} around each call to this class or its cursor.
  *
  * <p>An <i>entry</i> is a leaf's page id and a slot index packed into a long. It is valid only for the version at which it was found.
+ *
+ * @hidden
  */
 public final class OptimisticTree {
     /** The result of a read if the entry does not exist. */

@@ -16,6 +16,8 @@ import java.util.function.Supplier;
  *
  * <p>Owned by one writer thread, the Applier. Other threads may call {@link #address(int)} for the pages of a root that they have pinned. Running out
  * of pages throws {@link PageStateException}, which is fatal, so check {@link #availablePages()} before a change.
+ *
+ * @hidden
  */
 public final class PageArena implements AutoCloseable {
     /** The page id that means "no page". */

@@ -1,6 +1,10 @@
 package io.cairn.fsm.page;
 
-/** Receives the pages that a traversal of a frozen root visits (see {@link PageWalker}). */
+/**
+ * Receives the pages that a traversal of a frozen root visits (see {@link PageWalker}).
+ *
+ * @hidden
+ */
 @FunctionalInterface
 public interface PageConsumer {
     /**

@@ -18,6 +18,8 @@ import org.agrona.UnsafeApi;
  * <p>A key's <i>head</i> is its first 8 bytes after the page's common prefix, as a big-endian number padded with zeros. The heap stores the rest of
  * the key (its <i>tail</i>), followed in a leaf by the value's inline bytes. {@code LeafValues} and {@code LongKeys} describe values and keys that do
  * not fit in a page. Slot 0 of a branch has no key and acts as minus infinity.
+ *
+ * @hidden
  */
 public final class PageDescriptor {
     /** The type of a leaf page, which holds keys and values. */

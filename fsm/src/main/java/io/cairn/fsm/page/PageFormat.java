@@ -3,6 +3,8 @@ package io.cairn.fsm.page;
 /**
  * Controls which version of the page format an arena's trees write. Version 2, the default, is a superset of version 1. A cluster member stays at
  * version 1 while a member with an older release may need its snapshots.
+ *
+ * @hidden
  */
 public final class PageFormat {
     private volatile int version = 2;

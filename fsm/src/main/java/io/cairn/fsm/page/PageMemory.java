@@ -6,6 +6,8 @@ package io.cairn.fsm.page;
  * <p>A cache may evict any page that it can read back from disk, so a page address is valid only inside a guard, between {@link #enter()} and
  * {@link #exit(int)}. A page that was claimed or modified keeps its address until a snapshot has stored it. Only the arena's writer thread may call a
  * method, unless the method states otherwise.
+ *
+ * @hidden
  */
 public interface PageMemory extends AutoCloseable {
     /** Returns true if pages can be evicted, so that addresses are valid only inside a guard. May be called from any thread. */

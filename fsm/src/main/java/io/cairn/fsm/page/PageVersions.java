@@ -26,6 +26,8 @@ import java.lang.invoke.VarHandle;
  *
  * <p>A page is stamped when it is modified in place or reused. Pages share stamps by a hash of their id; a collision only causes an unnecessary
  * retry. Owned by the writer thread, except for the methods that state otherwise.
+ *
+ * @hidden
  */
 public final class PageVersions {
     /** The version that a closed arena publishes. Every read at this version fails validation. */

@@ -8,6 +8,8 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
  * Visits each page reachable from a pinned root once, parents first, including the catalog, the tables and overflow pages. A page of the base epoch
  * or older is skipped with its entire subtree, which is correct because no page is newer than its parent. The traversal does not allocate, and can
  * pause after any page as long as the pin is held. Owned by the thread that holds the pin.
+ *
+ * @hidden
  */
 public final class PageWalker {
     private static final int DEPTH_MAX = 2 * TreePath.DEPTH_MAX;

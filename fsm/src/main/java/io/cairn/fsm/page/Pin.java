@@ -7,6 +7,8 @@ import java.util.function.IntPredicate;
 /**
  * Keeps a {@link FrozenRoot} readable: while the pin is held, no page reachable from the root is modified or reused. A pin can be acquired and
  * released repeatedly without allocation. Any thread may use it, but only one at a time.
+ *
+ * @hidden
  */
 public final class Pin implements AutoCloseable {
     private static final VarHandle HELD;

@@ -9,6 +9,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  *
  * <p>An entry that is out of order or outside the range causes an {@link IllegalArgumentException}. Keeping an entry that does not exist causes an
  * {@link IllegalStateException}. In both cases the tree may be partially modified.
+ *
+ * @hidden
  */
 public final class RangePatch {
     private static final long UNBOUNDED = Long.MAX_VALUE;

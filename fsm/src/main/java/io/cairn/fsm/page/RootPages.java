@@ -8,6 +8,8 @@ import java.util.function.IntConsumer;
  * Determines which pages belong to a pinned root from the page lifetimes that the arena records, without reading the pages. The exception is subtrees
  * that had been dropped but not yet freed at the freeze. Their pages still appear live, so they must be traversed. Owned by the thread that holds the
  * pin.
+ *
+ * @hidden
  */
 public final class RootPages {
     private final PageArena arena;

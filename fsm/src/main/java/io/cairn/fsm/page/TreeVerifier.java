@@ -15,6 +15,8 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_OVERFLOW;
  *
  * <p>The verifier accepts arbitrary bytes and never reads outside the arena's pages, so it is safe to run on corrupt data from disk. Any thread may
  * run it on a root that is pinned or not yet in use.
+ *
+ * @hidden
  */
 public final class TreeVerifier {
     private final PageArena arena;

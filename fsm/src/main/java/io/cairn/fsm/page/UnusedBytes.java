@@ -7,6 +7,8 @@ import java.util.BitSet;
 /**
  * Zeroes the unused bytes of a page, so that it compresses well and deleted values are not written to disk. All other bytes keep their offsets, so
  * the result is equivalent to the original page. Use it only on copies of pages. Not thread-safe.
+ *
+ * @hidden
  */
 public final class UnusedBytes {
     private final int pageSize;

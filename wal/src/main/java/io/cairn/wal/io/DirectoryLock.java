@@ -1,6 +1,10 @@
 package io.cairn.wal.io;
 
-/** An exclusive lock on a directory, held until {@link #close()} or the end of the process. */
+/**
+ * An exclusive lock on a directory, held until {@link #close()} or the end of the process.
+ *
+ * @hidden
+ */
 public interface DirectoryLock extends AutoCloseable {
     /** Releases the lock. Closing again has no effect. */
     @Override

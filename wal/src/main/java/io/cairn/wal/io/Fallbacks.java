@@ -6,6 +6,8 @@ import java.util.List;
 /**
  * Records where this process uses a slower or more limited substitute because native code or a kernel feature is missing. The lower modules do not
  * log, so they record each fallback here once, and the engine reports it. Thread-safe.
+ *
+ * @hidden
  */
 public final class Fallbacks {
     /** The name of the fallback that is taken when native code cannot be loaded. */

@@ -18,6 +18,8 @@ import java.nio.file.attribute.PosixFilePermissions;
  *
  * <p>The JDK reports the system's localised error text, not the errno. This class therefore compares that text with the result of {@code strerror} in
  * the same locale. If the text is inconclusive, it checks the file system's free space to detect a full disk.
+ *
+ * @hidden
  */
 public final class FileRefusal {
     private static final long ROOM_MIN = 64 << 10;

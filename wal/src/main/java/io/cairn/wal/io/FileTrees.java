@@ -8,7 +8,11 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 
-/** Recursive operations on directory trees in the real file system. */
+/**
+ * Recursive operations on directory trees in the real file system.
+ *
+ * @hidden
+ */
 public final class FileTrees {
     private FileTrees() {
     }

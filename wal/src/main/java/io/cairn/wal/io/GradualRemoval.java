@@ -19,6 +19,8 @@ import java.util.concurrent.locks.LockSupport;
  * <p>A crash has the same effect as after a plain delete: the file is already unlinked, and the system frees its remaining blocks.
  *
  * <p>Not thread-safe. Calls may block on the device.
+ *
+ * @hidden
  */
 public final class GradualRemoval implements AutoCloseable {
     private static final long PIECE_BYTES = 1 << 20;

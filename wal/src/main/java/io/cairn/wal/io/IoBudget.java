@@ -12,6 +12,8 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>The budget counts time, not bytes, so it adapts to any disk. It requires no pauses while the log is idle. Thread-safe. All times are values of
  * {@link System#nanoTime()}.
+ *
+ * @hidden
  */
 public final class IoBudget {
     /** The minimum slice length in bytes, which applies to disks with fast fsyncs. */

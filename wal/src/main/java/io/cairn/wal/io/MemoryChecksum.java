@@ -10,6 +10,8 @@ import java.util.zip.CRC32C;
 /**
  * Computes CRC32C over raw memory and arrays with the JDK's intrinsic, without copying or allocating. Each thread has its own {@link CRC32C} and a
  * direct buffer whose address is set to the bytes being checksummed. Thread-safe.
+ *
+ * @hidden
  */
 public final class MemoryChecksum {
     private static final int POLYNOMIAL = 0x82F6_3B78;

@@ -13,6 +13,8 @@ import java.nio.ByteBuffer;
  * A thread that still uses a released buffer therefore reads zeros and cannot crash the process.
  *
  * <p>Without native code these are ordinary direct buffers, which the garbage collector frees. Thread-safe.
+ *
+ * @hidden
  */
 public final class NativeMemory {
     /** The cleaner's thread refers to no class loader, and ends when this class is unloaded. */

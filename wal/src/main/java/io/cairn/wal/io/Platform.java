@@ -7,6 +7,8 @@ import java.nio.ByteOrder;
 /**
  * Checks that Cairn supports this platform: a 64-bit little-endian JVM on Linux, macOS or Windows. Cairn maps little-endian files into a 64-bit
  * address space, and would otherwise fail later with obscure errors.
+ *
+ * @hidden
  */
 public final class Platform {
     private static final String OVERRIDE = "io.cairn.skipPlatformCheck";

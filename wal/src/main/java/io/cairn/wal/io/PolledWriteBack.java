@@ -4,6 +4,7 @@ package io.cairn.wal.io;
  * Does nothing.
  *
  * @deprecated the log no longer polls its writes; {@link StorageFile#force} writes them.
+ * @hidden
  */
 @Deprecated
 public final class PolledWriteBack {

@@ -9,6 +9,8 @@ import java.nio.file.Path;
 /**
  * System calls that the JDK does not offer. They do nothing on systems other than Linux, or if native code cannot be loaded, for example because the
  * temporary directory is mounted noexec. {@link #isAvailable()} returns false in both cases, and {@link Fallbacks} records the latter. Thread-safe.
+ *
+ * @hidden
  */
 public final class PosixMemory {
     /** The Linux errno values for an I/O error, a full disk and an exceeded quota. */

@@ -15,6 +15,8 @@ import java.util.stream.IntStream;
 /**
  * Distinguishes a bad sector from a transient read error. A range counts as damaged only if every attempt for about a second fails with a media
  * error, while other data on the device can be read. Thread-safe.
+ *
+ * @hidden
  */
 public final class ReadRetry {
     private static final int ATTEMPTS = 6;

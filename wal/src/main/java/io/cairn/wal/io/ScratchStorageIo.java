@@ -11,6 +11,8 @@ import java.util.TreeMap;
  *
  * <p>If a file can be mapped copy-on-write, only its modified pages use memory. Otherwise the entire file is copied. Nothing is durable, and no
  * faults are injected. Not thread-safe. Close this only after everything that was opened through it has been closed.
+ *
+ * @hidden
  */
 public final class ScratchStorageIo implements StorageIo, AutoCloseable {
     private final StorageIo original;

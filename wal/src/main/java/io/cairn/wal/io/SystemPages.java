@@ -7,6 +7,7 @@ import org.agrona.UnsafeApi;
  * unaligned address and round lengths up. This size is unrelated to the 4,096-byte pages of the file formats.
  *
  * @param sizeBytes the page size, a power of two.
+ * @hidden
  */
 public record SystemPages(int sizeBytes) {
     /** The page size of the running kernel. */

@@ -8,7 +8,11 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** A parsed properties file, in any encoding that {@link SavedText} supports. Immutable. */
+/**
+ * A parsed properties file, in any encoding that {@link SavedText} supports. Immutable.
+ *
+ * @hidden
+ */
 public final class ConfigurationFile {
     static final ConfigurationFile NONE = new ConfigurationFile(null, new Properties());
 

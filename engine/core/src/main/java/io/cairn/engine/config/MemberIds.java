@@ -1,6 +1,10 @@
 package io.cairn.engine.config;
 
-/** Parses a setting that lists member ids, such as {@code 0,1}. */
+/**
+ * Parses a setting that lists member ids, such as {@code 0,1}.
+ *
+ * @hidden
+ */
 public final class MemberIds {
     /** The exclusive upper bound of member ids. */
     private static final int IDS_MAX = 32;

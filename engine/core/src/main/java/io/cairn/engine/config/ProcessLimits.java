@@ -17,6 +17,7 @@ import java.util.List;
  * @param freeBytes the part of that limit that is unused, or holds only cached files.
  * @param cores the number of cores that this process may use.
  * @param machineCores the number of cores in the machine.
+ * @hidden
  */
 public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int machineCores) {
     /** The value of a memory size that has no limit. */

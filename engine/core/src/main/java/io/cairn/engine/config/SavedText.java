@@ -25,6 +25,8 @@ import java.util.zip.ZipException;
 /**
  * A stream that converts a text file to UTF-8 without a byte-order mark. It detects byte-order marks and gzip compression from the first bytes. Input
  * with neither is passed through unchanged, unless a charset is given. Not thread-safe.
+ *
+ * @hidden
  */
 public final class SavedText extends InputStream {
     private static final int HEAD_BYTES = 4096;

@@ -24,6 +24,8 @@ import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
  *
  * <p>Threads that outnumber the cores wait milliseconds for a time slice. So on one or two cores the waiting caller runs the engine, fsync included.
  * With more cores, and on a cluster member, the Syncer has its own thread, so that commands and messages are handled during an fsync.
+ *
+ * @hidden
  */
 public final class ThreadChoice {
     /** One core each for the Sequencer, the Applier and the application. */

@@ -18,6 +18,8 @@ import java.util.function.BiConsumer;
  * which is why the lock is a monitor and not a {@code ReentrantLock}. A task that runs out of memory is retried.
  *
  * <p>Threads start on demand, and exit when idle or closed. The lock is never held while a task runs.
+ *
+ * @hidden
  */
 public final class CallbackExecutor implements AutoCloseable {
     private static final int THREADS_MAX = 256;

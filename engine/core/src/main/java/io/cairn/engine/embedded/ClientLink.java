@@ -18,6 +18,7 @@ import java.util.function.IntSupplier;
  * @param driver called before replies are read, to run the engine in invoker mode; otherwise does nothing.
  * @param lender runs a duty cycle of the engine on a waiting caller's thread; null if only the engine's threads run it.
  * @param onClose releases the channel.
+ * @hidden
  */
 public record ClientLink(
     ManyToOneRingBuffer ingress,

@@ -24,7 +24,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A thread-safe {@link KeyValueStore} built on an {@link EmbeddedClient}. */
+/**
+ * A thread-safe {@link KeyValueStore} built on an {@link EmbeddedClient}.
+ *
+ * @hidden
+ */
 public final class EmbeddedKeyValueStore implements KeyValueStore {
     private static final int NAME = 0;
 

@@ -8,7 +8,11 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
 
-/** A thread-safe {@link MachineClient} built on an {@link EmbeddedClient}. */
+/**
+ * A thread-safe {@link MachineClient} built on an {@link EmbeddedClient}.
+ *
+ * @hidden
+ */
 public final class EmbeddedMachineClient implements MachineClient {
     private static final Call.Decoder<Answer> DECODER = new AnswerDecoder();
 

@@ -27,6 +27,8 @@ import java.util.function.Supplier;
  * <p>On a single node this is linearizable, because only committed entries are applied and each is published before its reply. On a cluster member
  * the caller must first wait for a read index. A read that conflicts with the writer is retried. If it keeps conflicting or is invalid, it is
  * declined, and the caller sends it through the pipeline, which produces all error statuses.
+ *
+ * @hidden
  */
 public final class LocalReads {
     /** The sentinel result of a get that must go through the pipeline. Compared by identity. */

@@ -11,7 +11,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Opens a session for an {@link EmbeddedClient}, and blocks until the reply arrives. */
+/**
+ * Opens a session for an {@link EmbeddedClient}, and blocks until the reply arrives.
+ *
+ * @hidden
+ */
 public final class SessionOpening {
     private static final long WAIT_NS = TimeUnit.MICROSECONDS.toNanos(20);
 

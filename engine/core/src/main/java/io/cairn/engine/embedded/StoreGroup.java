@@ -13,6 +13,8 @@ import java.util.function.Supplier;
  * The resources that all stores of one engine or remote client share, so that each store costs only a few objects. These are the command connection
  * and its session, a query connection on an embedded engine, the reader of the live state, the transaction queues and the callback threads. Internal
  * and thread-safe.
+ *
+ * @hidden
  */
 public final class StoreGroup implements AutoCloseable {
     /** Limits the versions pinned for transactions and multi-gets, because a member allows only a few per client and iterators need some too. */

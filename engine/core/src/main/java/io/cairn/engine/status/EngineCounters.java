@@ -27,6 +27,8 @@ import java.util.Map;
  * <p>The thread that launches the node creates and closes this object. Each counter has one writing agent, which uses plain or release stores, unless
  * {@link EngineCounter} says otherwise. Recording an error allocates, so it is not for the data path. Close this object only after the agents have
  * stopped: {@link #close()} unmaps the memory, and a later access crashes the process.
+ *
+ * @hidden
  */
 public final class EngineCounters implements AutoCloseable {
     private final UnsafeBuffer buffer;

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param startMs the start time in milliseconds since the epoch; 0 if unknown. It is derived from the boot time, so it shifts if the wall clock is
  *     set.
  * @param startTicks the start time in kernel ticks since boot, which clock changes do not affect; 0 if unknown, as in files of older releases.
+ * @hidden
  */
 public record ProcessIdentity(long pid, long startMs, long startTicks) {
     private static final int STATE_FIELD = 3;

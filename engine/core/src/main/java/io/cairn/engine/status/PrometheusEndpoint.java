@@ -21,6 +21,8 @@ import java.util.concurrent.locks.LockSupport;
  * Serves the counters at {@code /metrics} in the Prometheus text format. It uses non-blocking I/O on its own thread, so a slow client delays neither
  * other clients nor the agents. A connection is dropped after ten seconds, or once {@value #CONNECTIONS_MAX} newer ones are open. Close the endpoint
  * before the counters that it reads.
+ *
+ * @hidden
  */
 public final class PrometheusEndpoint implements AutoCloseable {
     static final int CONNECTIONS_MAX = 32;

@@ -11,6 +11,8 @@ import java.util.Set;
  *
  * <p>With {@code --defects} it injects each {@link Defect} into the product in turn, and {@code --defect PATTERN} selects defects by name. The exit
  * code is then 0 if every defect was caught. {@code --within N} limits the number of seeds tried for each defect.
+ *
+ * @hidden
  */
 public final class Simulate {
     private static final long NS_PER_MINUTE = 60_000_000_000L;

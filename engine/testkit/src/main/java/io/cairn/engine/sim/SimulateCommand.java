@@ -18,7 +18,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 
-/** Implements {@code cairn-bench simulate}, which runs simulated clusters under faults, one run for each seed. */
+/**
+ * Implements {@code cairn-bench simulate}, which runs simulated clusters under faults, one run for each seed.
+ *
+ * @hidden
+ */
 @Command(
     name = "simulate",
     description = {

@@ -330,7 +330,7 @@ public final class NodeStorage implements AutoCloseable {
         return state.get();
     }
 
-    /** Returns the page cache of the state in use, or null if {@code state.storage} is {@code file}. May be called from any thread. */
+    /** Returns the page cache of the state in use. May be called from any thread. */
     public PageCache cache() {
         return state().cache();
     }
