@@ -224,6 +224,16 @@ final class ApiTest {
         }
     }
 
+    @Test
+    void shouldHideReleasedInternalsFromTheJavadoc() throws IOException, ReflectiveOperationException {
+        final List<String> modules = List.of("wal", "fsm", "snapshot", "engine/core", "engine/testkit", "engine/kafka-streams");
+        for (final String type : internalTypes()) {
+            final Path source = modules.stream().map(module -> Path.of("..", module, "src/main/java", type.replace('.', '/') + ".java"))
+                .filter(Files::exists).findFirst().orElseThrow();
+            assertTrue(Files.readString(source).contains("\n * @hidden\n"), type + " is not listed in docs/api.md, so its javadoc needs @hidden");
+        }
+    }
+
     private static Set<String> listedTypes() throws IOException {
         return PACKAGE.matcher(Files.readString(Path.of("../docs/api.md"))).results()
             .flatMap(row -> Stream.of(row.group(2).split(", ")).map(type -> row.group(1) + "." + type)).collect(Collectors.toSet());
