@@ -37,6 +37,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
@@ -220,16 +222,24 @@ public final class CairnClient implements AutoCloseable {
     }
 
     private void await(final CompletableFuture<?> future) {
-        final Thread waiter = Thread.currentThread();
-        future.whenComplete((result, failure) -> LockSupport.unpark(waiter));
         while (!future.isDone()) {
             requireOpen();
             if (doWork() == 0) {
                 if (Thread.currentThread().isInterrupted()) {
                     throw new EngineException("the thread was interrupted while it waited for a member");
                 }
-                LockSupport.parkNanos(isInvoker ? WAIT_NS : PAUSE_NS);
+                awaitBriefly(future);
             }
+        }
+    }
+
+    private void awaitBriefly(final CompletableFuture<?> future) {
+        try {
+            future.get(isInvoker ? WAIT_NS : PAUSE_NS, TimeUnit.NANOSECONDS);
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+        } catch (final ExecutionException | TimeoutException ex) {
+            // The caller checks the future.
         }
     }
 
