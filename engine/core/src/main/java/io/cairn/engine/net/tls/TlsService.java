@@ -1,5 +1,6 @@
 package io.cairn.engine.net.tls;
 
+import io.cairn.engine.client.EngineException;
 import org.agrona.concurrent.EpochClock;
 
 import java.security.cert.X509Certificate;
