@@ -5,17 +5,17 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * A mistake that somebody could make: one piece of production source that is exchanged for another. Each must be caught by the simulator within a
- * number of seeds, or the simulator is worth nothing there.
+ * A deliberate bug for mutation testing of the simulator: one piece of production source is replaced by another. The simulator must detect every
+ * defect within a limited number of seeds, which shows that its faults and checks cover that code.
  *
- * @param name      what is wrong then.
- * @param source    file under the modules' {@code src/main/java}, from the module on.
- * @param from      text that stands there exactly once.
- * @param to        text in its place.
- * @param seedsMax  seeds within which it must be caught.
- * @param where     which seeds count: those whose mix has the faults that the mistake is about.
- * @param firstSeed where the search begins. A seed that has caught it is likely to do so again, even when the product has changed.
- * @param reduction what its runs leave out.
+ * @param name      the name of the bug, which describes the wrong behaviour.
+ * @param source    the file to change, as {@code module:path}, with the path relative to the module's {@code src/main/java}.
+ * @param from      the text to replace, which must occur exactly once in the file.
+ * @param to        the replacement text.
+ * @param seedsMax  the maximum number of seeds to run before the defect counts as missed.
+ * @param where     selects the seeds whose fault mix can trigger the bug. Other seeds are skipped and do not count towards {@code seedsMax}.
+ * @param firstSeed the seed at which the search starts. A seed that detected the bug before is likely to detect it again after code changes.
+ * @param reduction the faults and features that are disabled in this defect's runs.
  */
 record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where, int firstSeed, Reduction reduction) {
     private static final String RAFT = "engine/core:io/cairn/engine/raft/";
@@ -37,38 +37,38 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         return new Defect(name, source, from, to, seedsMax, where, seed, reduction);
     }
 
-    /** It is in code that only a {@link Variant} reaches. */
+    /** Returns a copy whose runs enable variants, for a bug in code that only a {@link Variant} reaches. */
     private Defect withVariants() {
         return new Defect(name, source, from, to, seedsMax, where, firstSeed, Reduction.NONE);
     }
 
-    /** No member dies or is held up by its disk, so that a long chain of events is not cut short. */
+    /** Returns true if the mix has no crashes, disk faults or page cache, which could interrupt the long sequence of events that a bug needs. */
     private static boolean isCalm(final FaultMix mix) {
         final FaultMix.Moments moments = mix.moments();
         return mix.crashMeanNs() + mix.diskFaultMeanNs() + mix.fullMeanNs() + moments.blackoutMeanNs() == 0 &&
             moments.afterVote() + moments.afterAcknowledgement() + moments.youngLeader() == 0 && mix.cache().cachePages() == 0;
     }
 
-    /** Leaders are often cut off while they have clients, and the others soon go on without them. */
+    /** Returns true if partitions often isolate a leader that has clients, and the other members quickly elect a new leader. */
     private static boolean isDeposingLeaders(final FaultMix mix) {
         return isCalm(mix) && mix.members() == 3 && !mix.isChanging() && mix.clients() >= 6 && mix.timeoutMaxMs() < 200 &&
             mix.latencyNs() < 2 * Timeline.MS && mix.loss() < 0.05 && mix.pauseMeanNs() == 0 && mix.bounds().slowAgent() < 0 &&
             mix.partitionMeanNs() > 0 && mix.partitionMeanNs() < 400 * Timeline.MS;
     }
 
-    /** One of three members often loses pages, and another lags behind the leader. */
+    /** Returns true if one of three members often loses writes that were not fsynced, and another lags behind the leader. */
     private static boolean isLosingPages(final FaultMix mix) {
         return mix.variant().isLostPages() && !"group".equals(mix.durability()) && mix.members() == 3 && mix.weak() != 0 && mix.spares() == 0 &&
             mix.damageShare() == 0 && mix.moments().blackoutMeanNs() > 0 && mix.moments().blackoutMeanNs() < 700 * Timeline.MS &&
             mix.timeoutMaxMs() < 250 && mix.variant().passingErrorMeanNs() == 0;
     }
 
-    /** @return the same one, to be caught within no more seeds than that. */
+    /** Returns a copy that must be detected within {@code seeds} seeds, or within its own limit if that is lower. */
     Defect within(final int seeds) {
         return new Defect(name, source, from, to, Math.min(seeds, seedsMax), where, firstSeed, reduction);
     }
 
-    /** All that must be caught. */
+    /** Returns every defect that the simulator must detect. */
     static List<Defect> all() {
         return Stream.of(common(), ofVariants(), ofDiskSpace(), rare()).flatMap(List::stream).toList();
     }
@@ -152,7 +152,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("forget-the-file-of-a-cached-page", CACHE + "CachedPages.java", "entry > 0 ? (entry & STATE) == CLEAN : isOnDisk(entry)",
                 "isOnDisk(entry)", 60, mix -> mix.cache().cachePages() > 0),
             new Defect("serve-a-page-without-its-checksum", SNAPSHOT + "format/PageDecoder.java", "computed != checksum", "false", 60,
-                // Other damage could flip an offset, and the defect would end the process.
+                // Exclude other kinds of corruption: without the checksum, a corrupt offset could crash the JVM.
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0),
             new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
                 "flush();\n        final long epoch", "final long epoch", 60),
@@ -188,7 +188,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             .map(Defect::withVariants).toList();
     }
 
-    /** Compression, cleaning, the fallback and full volumes. */
+    /** Returns the defects in snapshot compression, snapshot cleaning, the fallback snapshot and the handling of a full disk. */
     private static List<Defect> ofDiskSpace() {
         final Predicate<FaultMix> hasVolume = mix -> mix.variant().hasVolume() && mix.variant().isSingleNode();
         final Predicate<FaultMix> hasLongChains = mix -> hasVolume.test(mix) || mix.variant().isLargeState() && mix.variant().isSingleNode();
@@ -218,7 +218,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     mix.variant().passingErrorMeanNs() == 0).withVariants().startingAt(5_718_948),
             new Defect("leave-a-round-open-when-a-member-leaves", RAFT + "Leader.java",
                 "reads.onConfiguration(changed & ~(1L << state.selfId));", "", 400,
-                // The leader must end as the only member, with a round open when the other one leaves.
+                // The second of two members must be removed while the leader waits for a heartbeat round to confirm a read.
                 mix -> isCalm(mix) && mix.isChanging() && mix.members() == 2 && mix.spares() == 0 && mix.clients() >= 6 &&
                     mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() > Timeline.MS).startingAt(192_065),
             new Defect("read-on-in-a-log-that-began-afresh", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
@@ -226,7 +226,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 mix -> isDeposingLeaders(mix) && mix.trailingEntries() == 0 && mix.snapshotEntries() < 25).startingAt(4_706_005),
             new Defect("truncate-instead-of-repair", "wal:io/cairn/wal/MemberRecovery.java",
                 "final long promised = Math.max(evidence.floor(), mark);", "final long promised = 0;", 400,
-                // The loss can be proved only on a disk whose first damage is a single flipped bit, after its member has acknowledged entries.
+                // The data loss is detectable only if a disk's first corruption is one flipped bit, after its member has acknowledged entries.
                 mix -> mix.weak() != 0 && mix.members() >= 5 && "group".equals(mix.durability()) && mix.damageShare() > 0.5 &&
                     mix.blankShare() < 0.4 && mix.crashMeanNs() <= 500 * Timeline.MS && mix.crashMeanNs() > 200 * Timeline.MS &&
                     mix.snapshotEntries() > 60 && mix.bounds().rotMeanNs() == 0 && !mix.hasPageDamage() && mix.timeoutMaxMs() < 200 &&
