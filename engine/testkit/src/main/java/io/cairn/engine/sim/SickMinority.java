@@ -226,11 +226,17 @@ final class SickMinority {
         return EngineAccess.control(member.engine()).status().configuration().membership();
     }
 
-    /** Returns true if the healthy members form a quorum. A member with a damaged disk counts as unhealthy, because it may stop at any time. */
+    /**
+     * Returns true if the healthy members form a quorum. A member with a damaged disk counts as unhealthy, because it may stop at any time. So does a
+     * member with a new incarnation: it counts in no quorum until the others have readmitted it, which itself needs a quorum.
+     */
     private boolean hasHealthyMajority(final Membership membership, final long unhealthy) {
         long healthy = 0;
         for (final SimulatedMember member : members) {
-            healthy |= member.isDamaged() || cluster.isGoneForGood(member.id()) ? 0 : 1L << member.id() & ~unhealthy;
+            final int id = member.id();
+            final boolean needsReadmission =
+                member.isUp() && EngineAccess.control(member.engine()).status().incarnation() != membership.incarnation(id);
+            healthy |= member.isDamaged() || cluster.isGoneForGood(id) || needsReadmission ? 0 : 1L << id & ~unhealthy;
         }
         return isMajority(healthy, membership.voters()) && (!membership.isJoint() || isMajority(healthy, membership.outgoing()));
     }
