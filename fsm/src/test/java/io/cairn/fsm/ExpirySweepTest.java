@@ -2,6 +2,7 @@ package io.cairn.fsm;
 
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.SplittableRandom;
@@ -83,6 +84,7 @@ final class ExpirySweepTest {
     }
 
     @Test
+    @Tag("full")
     void shouldReachTheSameBytesWhenOneReplicaRestartsAtAnyEntry() {
         final SplittableRandom random = new SplittableRandom(7);
         try (MachineFixture replica = new MachineFixture(4096, 1 << 12)) {

@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Random;
@@ -36,6 +37,7 @@ class MalformedCommandTest {
     }
 
     @Test
+    @Tag("full")
     void shouldStayBoundedWhenBytesOfACommandAreArbitrary() {
         for (long seed = 1; seed <= 4; seed++) {
             final Random random = new Random(seed);

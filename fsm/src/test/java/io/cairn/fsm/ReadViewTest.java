@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.atomic.AtomicLong;
@@ -56,6 +57,7 @@ class ReadViewTest {
 
     /** One thread writes rounds, in each of which every key gets the round's number; every view must show one round only, that of its index. */
     @Test
+    @Tag("full")
     void shouldShowOneMomentWhenAnotherThreadWrites() throws InterruptedException {
         final AtomicReference<Throwable> failure = new AtomicReference<>();
         final AtomicLong written = new AtomicLong();

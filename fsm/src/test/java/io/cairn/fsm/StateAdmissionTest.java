@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -18,6 +19,7 @@ class StateAdmissionTest {
 
     /** Fills the arena until admission refuses, with a version pinned, so that every page touched is copied; then empties it again. */
     @Test
+    @Tag("full")
     void shouldRefuseBeforeTheArenaIsExhaustedWhenEverythingAdmittedIsApplied() {
         for (final int valueBytes : new int[] {10, 100, 1_500, 20_000}) {
             try (MachineFixture fixture = new MachineFixture(4096, 1_024)) {

@@ -5,6 +5,7 @@ import io.cairn.fsm.page.OptimisticTree;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Random;
@@ -78,6 +79,7 @@ final class WriteBufferTest {
     }
 
     @Test
+    @Tag("full")
     void shouldAnswerAndStoreTheSameAsWithoutABuffer() {
         final Random random = new Random(11);
         int bufferedSteps = 0;

@@ -6,6 +6,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteOrder;
@@ -47,6 +48,7 @@ final class EvictionOrderTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepTheWorkingSetThroughAScanThatIsLargerThanTheCache() {
         for (int round = 0; round < 4; round++) {
             missesOfReading(0, HOT_KEYS);
@@ -69,6 +71,7 @@ final class EvictionOrderTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepAPageThatIsChangedRightAfterItWasRead() {
         final SplittableRandom random = new SplittableRandom(1);
         for (int index = 2; index < 12; index++) {

@@ -343,6 +343,7 @@ class PageCacheTest {
 
     /** The state is large enough for readers to remember the frames of its leaves. */
     @Test
+    @Tag("full")
     void shouldFindKeysAfterTheirLeavesHaveMovedAndSurviveAClose() {
         final int keys = 80_000;
         final PageArena arena = new PageCache(64 << 20, PAGE_SIZE).newArena(PAGES_MAX);

@@ -8,6 +8,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -78,6 +79,7 @@ final class PassingErrorTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "READ"})
+    @Tag("full")
     void shouldChangeNothingWhenAnErrorBeginsAtAnyStepOfARestoreOrAVerification(final SimulatedOperation failing) {
         snapshot(1, false);
         snapshot(2, false);
@@ -222,6 +224,7 @@ final class PassingErrorTest {
     }
 
     @Test
+    @Tag("full")
     void shouldReportAFailedCompactionAndKeepItsChain() {
         snapshot(1, false);
         final SnapshotManifest newest = snapshot(2, true);

@@ -10,6 +10,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -81,6 +82,7 @@ class RemovedFilesTest {
     }
 
     @Test
+    @Tag("full")
     void shouldBoundSpaceAndDescriptorsWhileViewsOverlap() {
         for (int round = 0; round < 36; round++) {
             open();

@@ -358,6 +358,7 @@ final class SnapshotStoreTest {
     }
 
     @Test
+    @Tag("full")
     void shouldLeaveNothingWhenCancelledAtAnyCycle() {
         for (int cycles = 0; cycles < 40; cycles++) {
             final SimulatedStorageIo disk = new SimulatedStorageIo(cycles);

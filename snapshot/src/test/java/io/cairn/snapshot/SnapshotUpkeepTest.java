@@ -4,6 +4,7 @@ import io.cairn.fsm.page.PageFormat;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -222,6 +223,7 @@ class SnapshotUpkeepTest {
 
     @ParameterizedTest
     @ValueSource(ints = {4_000, 16_000})
+    @Tag("full")
     void shouldBoundWritesAndSpaceWhateverTheSizeOfTheState(final int keyCount) {
         try (SnapshotStore store = new SnapshotStore(large().chainMax(1000).conclude())) {
             append(keyCount);

@@ -4,6 +4,7 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.wal.io.MappedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +34,7 @@ final class UncachedFilesTest {
 
     @ParameterizedTest
     @CsvSource({"256, 3", "4096, 3", "32768, 3", "4096, 2"})
+    @Tag("full")
     void shouldCompactAChainIntoTheSameState(final int pageSize, final int format) {
         try (TestState state = newState(pageSize).formatVersionMax(format)) {
             try (SnapshotStore store = newStore()) {

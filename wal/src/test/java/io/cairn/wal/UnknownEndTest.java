@@ -5,6 +5,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
@@ -205,6 +206,7 @@ final class UnknownEndTest {
     }
 
     @Test
+    @Tag("full")
     void shouldEndAtTheSamePlaceWhereverPowerFailsMeanwhile() {
         final long base = leaveTheLastSegmentEmpty();
         damageBefore(base, base - 3);

@@ -4,6 +4,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
@@ -110,6 +111,7 @@ class UnreadableSectorTest {
 
     /** Loses power at every step of the segment rolls, so that the last segment is a sealed one in some of the logs. */
     @Test
+    @Tag("full")
     void shouldNotTouchSealedSegmentsAfterOneThatHasLostItsFooter() {
         final List<SimulatedStorageIo> images = new ArrayList<>();
         fixture.open();

@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -49,6 +50,7 @@ class WalConcurrencyTest {
 
     @ParameterizedTest
     @EnumSource(value = ForceMethod.class, names = {"MSYNC_RANGE", "PWRITE_FDATASYNC"})
+    @Tag("full")
     void shouldGiveEveryReaderTheRightEntriesWhileSegmentsAreRecycledBehindThem(final ForceMethod method) throws InterruptedException {
         fixture = new LogFixture(dir.resolve(method.name()));
         fixture.method = method;

@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.layout.RecordDescriptor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +59,7 @@ class WriteAheadLogTest {
 
     @ParameterizedTest
     @EnumSource(ForceMethod.class)
+    @Tag("full")
     void shouldMarkAndSealGroupsOfThousandsOfRecords(final ForceMethod method) {
         final LogFixture fixture = new LogFixture(dir);
         fixture.method = method;
@@ -199,6 +201,7 @@ class WriteAheadLogTest {
     }
 
     @Test
+    @Tag("full")
     void shouldReleaseAndRecycleSegmentsAndNeverReadTheirOldRecords() throws IOException {
         final LogFixture fixture = new LogFixture(dir);
         fixture.open();
@@ -230,6 +233,7 @@ class WriteAheadLogTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepSoManyBytesOfLogBehindWhatItReleases() {
         final LogFixture fixture = new LogFixture(dir);
         final int trailing = 3 * LogFixture.SEGMENT_BYTES;
@@ -461,6 +465,7 @@ class WriteAheadLogTest {
     /** Seen once, on a machine that held the Sequencer up in between: the force after that one found no segment and failed the node. */
     @ParameterizedTest
     @EnumSource(ForceMethod.class)
+    @Tag("full")
     void shouldNotLeaveASegmentThatIsFullBeforeTheNextOneIsLinked(final ForceMethod method) {
         for (final boolean onlyFull : new boolean[] {true, false}) {
             final LogFixture fixture = new LogFixture(dir.resolve(method.name() + onlyFull));

@@ -2,6 +2,7 @@ package io.cairn.bench.peers;
 
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.report.Result;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,6 +74,7 @@ final class PeersRunTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeTurnsWithNobodyElseOpenAndFindAnEmptyDirectoryEachTime() throws IOException {
         final PeersRun run = run(new Diarist("a", null), new Diarist("b", null));
         assertEquals(List.of(
@@ -108,6 +110,7 @@ final class PeersRunTest {
     }
 
     @Test
+    @Tag("full")
     void shouldNameASeriesThatWasPassedOverAndCountTheOthers() throws IOException {
         final PeersRun run = run(new Diarist("a", null) {
             @Override
@@ -121,6 +124,7 @@ final class PeersRunTest {
     }
 
     @Test
+    @Tag("full")
     void shouldNameAndPassOverWhoseLibraryDoesNotLoadAndMeasureTheOthers() throws IOException {
         final PeersRun run = run(new Diarist("a", new UnsatisfiedLinkError("no a in java.library.path")), new Diarist("b", null));
         assertEquals("UnsatisfiedLinkError: no a in java.library.path", run.passedOver().get("a"));

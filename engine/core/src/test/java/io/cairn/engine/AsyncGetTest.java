@@ -151,6 +151,7 @@ final class AsyncGetTest {
     }
 
     @Test
+    @Tag("full")
     void shouldRefuseOnlyTheBadQueriesOfAWindow() {
         open("invoker");
         try (KeyValueStore store = engine.keyValueStore()) {

@@ -5,6 +5,7 @@ import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -73,6 +74,7 @@ final class BackupIntegrityTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void shouldRefuseToRestoreAndThenRepairWhicheverFileIsDamaged(final boolean isLost) {
         final long last = backUpChainAndTail();
         final List<Path> files = rig.files(BACKUP, "").stream().filter(file -> !file.endsWith(MappedStorageIo.LOCK_FILE_NAME)).toList();

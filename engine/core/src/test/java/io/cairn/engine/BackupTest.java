@@ -245,6 +245,7 @@ final class BackupTest {
 
     /** Every member is gone; what one of them had becomes a cluster again. */
     @Test
+    @Tag("full")
     void shouldBeginANewClusterWithTheCopyOfAMember() {
         final Path target = dir.resolve("backup");
         try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3)) {

@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,6 +104,7 @@ final class BufferedPutsTest {
     /** Put n goes to key n mod {@link #KEYS}, so the values of one moment are consecutive. */
     @ParameterizedTest
     @ValueSource(strings = {"callers", "shared", "dedicated"})
+    @Tag("full")
     void shouldShowReadersOneMomentThatIncludesEveryAcknowledgedPut(final String mode) {
         try (StorageEngine engine = launch(mode); KeyValueStore store = engine.keyValueStore()) {
             IntStream.range(0, KEYS).forEach(number -> store.put(key(number), value(number)));
@@ -127,6 +129,7 @@ final class BufferedPutsTest {
     }
 
     @Test
+    @Tag("full")
     void shouldServeEveryWriterWhileOthersWriteWithoutPause() {
         final int threads = 8;
         final int puts = 4_000;

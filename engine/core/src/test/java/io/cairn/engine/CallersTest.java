@@ -7,6 +7,7 @@ import io.cairn.engine.client.ReplyStatus;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,7 @@ final class CallersTest {
     }
 
     @Test
+    @Tag("full")
     void shouldDoWhatNobodyWaitsForAnyMore() {
         for (int i = 1; i <= COUNT; i++) {
             assertTrue(put(i) >= 0);
@@ -84,6 +86,7 @@ final class CallersTest {
     }
 
     @Test
+    @Tag("full")
     void shouldServeAClientThatOnlyPollsBesideOneThatWaits() throws InterruptedException {
         final Thread waiting = new Thread(() -> {
             try (KeyValueStore store = engine.keyValueStore()) {

@@ -78,6 +78,7 @@ final class ChainPartsTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepTheReceivedPartsWhenTheReceiverRestarts() {
         launch(3, false);
         final int leader = rig.leader();

@@ -9,6 +9,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.collections.MutableLong;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,6 +116,7 @@ final class ChangeStreamTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"shared", "dedicated"})
+    @Tag("full")
     void shouldFollowWhileOthersWriteTakeSnapshotsAndRecycleSegments(final String mode) {
         final int commands = 20_000;
         final List<Long> numbers = new ArrayList<>(commands);
@@ -146,6 +148,7 @@ final class ChangeStreamTest {
     }
 
     @Test
+    @Tag("full")
     void shouldAnswerCompactedBehindTheReleasedPrefixAndGoOnFromAReadView() {
         try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = engine.keyValueStore()) {
             try (ChangeStream early = engine.subscribe(1)) {
@@ -234,6 +237,7 @@ final class ChangeStreamTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"shared", "dedicated"})
+    @Tag("full")
     void shouldEndWhenTheEngineIsClosedUnderIt(final String mode) {
         final StorageEngine engine = StorageEngine.launch(context().set("threading.mode", mode));
         final List<CompletableFuture<Integer>> readers = new ArrayList<>();

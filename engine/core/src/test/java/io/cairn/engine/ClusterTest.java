@@ -7,6 +7,7 @@ import io.cairn.engine.client.ReplyStatus;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -150,6 +151,7 @@ final class ClusterTest {
     /** What a leader appended and nobody confirms is never applied: closing it must not wait for that. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void shouldCloseAlthoughWhatItAppendedIsNeverCommitted(final boolean ipc) throws InterruptedException {
         launch(ipc);
         put(0, 100);
@@ -201,6 +203,7 @@ final class ClusterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void shouldGoOnWithoutItsLeaderAndTakeItBack(final boolean ipc) {
         launch(ipc);
         put(0, 5_000);

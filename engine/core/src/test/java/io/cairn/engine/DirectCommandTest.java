@@ -8,6 +8,7 @@ import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
 import io.cairn.fsm.ApplyStatus;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ final class DirectCommandTest {
     }
 
     @Test
+    @Tag("full")
     void shouldAnswerAndReplayLikeCommandsThatTakeTheRings() {
         assertEquals(outcomes("shared"), outcomes("callers"));
     }
@@ -159,6 +161,7 @@ final class DirectCommandTest {
     }
 
     @Test
+    @Tag("full")
     void shouldGiveEachOfManyThreadsItsOwnReplies() {
         try (StorageEngine engine = StorageEngine.launch(context("callers")); KeyValueStore store = engine.keyValueStore()) {
             final long distinctSums = start(64, thread -> IntStream.range(0, 200).mapToObj(step -> {
@@ -173,6 +176,7 @@ final class DirectCommandTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepWhatItAcknowledgedAndNothingThatItRefusedWhileTheEngineCloses() throws InterruptedException {
         for (int round = 0; round < 6; round++) {
             final int threads = 1 + round % 2 * 3;

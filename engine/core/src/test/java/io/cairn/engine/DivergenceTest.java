@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.pipeline.link.DigestMailbox;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,7 @@ final class DivergenceTest {
 
     @ParameterizedTest
     @CsvSource({"2, true", "2, false", "0, true"})
+    @Tag("full")
     void shouldStopTheMemberThatDiffersInAWriteOrAReplyUntilItIsReplaced(final int id, final boolean isWrite) {
         start(3);
         amounts[id] = 7;

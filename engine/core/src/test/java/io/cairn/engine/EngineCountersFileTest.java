@@ -10,6 +10,7 @@ import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.fsm.ReadView;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -106,6 +107,7 @@ final class EngineCountersFileTest {
     }
 
     @Test
+    @Tag("full")
     void shouldShowTheSnapshotItStartedFromAndNoMoreTimeThanHasPassed() {
         final long snapshotIndex;
         try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = engine.keyValueStore()) {

@@ -14,6 +14,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -138,6 +139,7 @@ final class EngineFaultTest {
 
     /** Log and snapshots share a disk that is full: nothing can make room here but a person. */
     @Test
+    @Tag("full")
     void shouldOpenAFullDiskForReadingHoweverOftenAndGoOnOnceThereIsRoom() {
         long acknowledged = 0;
         try (StorageEngine engine = StorageEngine.launch(context("group")); AsyncKeyValue client = engine.newClient()) {
@@ -173,6 +175,7 @@ final class EngineFaultTest {
 
     /** The log has a disk of its own: snapshots make room in it, by themselves and for the next start. */
     @Test
+    @Tag("full")
     void shouldGoOnWritingWhereTheLogsOwnDiskHoldsFarLessThanIsWritten() {
         disk.capacityBytes(Path.of("/log"), 600_000);
         long refused = 0;

@@ -118,6 +118,7 @@ final class EventsTest {
     }
 
     @Test
+    @Tag("full")
     void shouldWaitNeitherWithAPutNorWithTheEndForALoggerThatBlocks() throws InterruptedException {
         final CountDownLatch isBlocked = new CountDownLatch(1);
         final CountDownLatch mayGoOn = new CountDownLatch(1);

@@ -9,6 +9,7 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.collections.MutableLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -57,6 +58,7 @@ final class ExpiryPaceTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepPaceWhenManyBatchesShareACommit() {
         final int rounds = 10;
         final int batches = 20;

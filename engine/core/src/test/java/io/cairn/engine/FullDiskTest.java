@@ -8,6 +8,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
@@ -152,6 +153,7 @@ final class FullDiskTest {
 
     /** Nobody can hand over to somebody with room, and each term takes an entry of the reserve. */
     @Test
+    @Tag("full")
     void shouldElectReadAndMakeRoomWhereTheLogDisksOfAllMembersAreFull() {
         for (int id = 0; id < MEMBERS; id++) {
             disks[id] = new SimulatedStorageIo(id);

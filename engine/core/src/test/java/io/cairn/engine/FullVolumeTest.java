@@ -58,6 +58,7 @@ final class FullVolumeTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeTheDeletesOfACustomMachineAndThenItsWrites() {
         rig = new VolumeRig(1, VOLUME_BYTES).machine(() -> new RowsMachine(() -> { })).launch();
         fill();

@@ -118,6 +118,7 @@ final class HistoryTest {
     }
 
     @Test
+    @Tag("full")
     void shouldResumeANamedSessionAtItsRestoredSerialUnderANewId() {
         create(1, 1);
         cluster.launch(0);
@@ -137,6 +138,7 @@ final class HistoryTest {
     }
 
     @Test
+    @Tag("full")
     void shouldGiveASingleNodeANewHistoryAtEachRestoreAndKeepItOverRestarts() throws IOException {
         create(1, 1);
         cluster.launchAlone(0);

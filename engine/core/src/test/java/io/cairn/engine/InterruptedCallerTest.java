@@ -5,6 +5,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ReadView;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ final class InterruptedCallerTest {
     /** Through many segments, their forces and their release, a snapshot, the log as a stream, a view, and a close: interrupted all the time. */
     @ParameterizedTest
     @CsvSource({"invoker, group", "invoker, os", "single, group", "callers, group", "callers, os", "shared, group", "dedicated, interval"})
+    @Tag("full")
     void shouldGoOnWhenTheThreadThatUsesTheEngineIsInterrupted(final String mode, final String durability) {
         Thread.currentThread().interrupt();
         try {

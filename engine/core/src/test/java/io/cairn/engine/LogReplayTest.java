@@ -98,6 +98,7 @@ final class LogReplayTest {
     }
 
     @Test
+    @Tag("full")
     void shouldMakeTheStateThatTheNodeMadeAndTouchNothing() throws IOException {
         final StorageEngine.Digest digest;
         try (StorageEngine engine = StorageEngine.launch(context())) {
@@ -252,6 +253,7 @@ final class LogReplayTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSayWhatIsKnownToBeCommittedInAMembersLog() throws IOException {
         try (Members members = new Members()) {
             Files.createDirectory(dir.resolve("cluster"));

@@ -5,6 +5,7 @@ import io.cairn.engine.raft.Role;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ final class LostConfigurationTest {
     }
 
     @Test
+    @Tag("full")
     void shouldNotBeElectedByRemovedMembers() {
         cluster.stop(3);
         cluster.stop(4);

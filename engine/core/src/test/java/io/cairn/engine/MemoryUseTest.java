@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.pipeline.ring.RingMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ final class MemoryUseTest {
     }
 
     @Test
+    @Tag("full")
     void shouldGiveTheMemoryOfARingBackWhenItIsReleased() throws IOException {
         final int length = 256 << 20;
         final UnsafeBuffer memory = RingMemory.allocate(length, "ring.size");
@@ -73,6 +75,7 @@ final class MemoryUseTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSayWhatDoesNotFitWhenARingIsLargerThanTheProcess() {
         final EngineContext context = new EngineContext().dataDirectory(dir).profile("small").set("ingress.ring.size", "1g");
         final String message = assertThrows(EngineException.class, () -> StorageEngine.launch(context)).getMessage();

@@ -5,6 +5,7 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Role;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -136,6 +137,7 @@ final class OperationsTest {
     /** The copy is of a learner and becomes member 0, on another machine. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void shouldRestoreAClusterFromTheCopyOfALearner(final boolean withSnapshots) {
         found(2, 3, withSnapshots);
         cluster.launch(2);

@@ -6,6 +6,7 @@ import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
@@ -112,6 +113,7 @@ final class PassingSnapshotErrorTest {
     }
 
     @Test
+    @Tag("full")
     void shouldServeFromTheSameSnapshotWhenPageMissesHaveFailedForAWhile() {
         try (StorageEngine engine = launchAndFill(context())) {
             final List<String> names = disk.list(SNAPSHOTS);

@@ -7,6 +7,7 @@ import io.cairn.engine.node.backup.DirectorySource;
 import io.cairn.snapshot.CopyThrottle;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -48,6 +49,7 @@ final class PointInTimeRestoreTest {
 
     @ParameterizedTest
     @EnumSource(Source.class)
+    @Tag("full")
     void shouldGiveTheRecordedDigestAtEveryIndex(final Source source) {
         final long first = begin();
         long last = first;

@@ -8,6 +8,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +84,7 @@ final class RecoveredClusterTest {
     }
 
     @Test
+    @Tag("full")
     void shouldGrowAgainWhenItsLogIsLongerThanAMessage() {
         recover();
         cluster.launch(1);
@@ -115,6 +117,7 @@ final class RecoveredClusterTest {
 
     /** Versions that wrote nothing but the entry recovered it. */
     @Test
+    @Tag("full")
     void shouldGrowAgainWhenOnlyItsLogNamesTheNewCluster() throws IOException {
         final byte[] founding = Files.readAllBytes(cluster.directory(0).resolve("founding"));
         recover();
@@ -128,6 +131,7 @@ final class RecoveredClusterTest {
 
     /** The snapshot is from before the recovery and names the old cluster; the entry that names the new one follows in the log. */
     @Test
+    @Tag("full")
     void shouldGrowAgainFromASnapshotThatNamesTheOldCluster() {
         cluster.stop(0);
         cluster.set("log.trailing.entries", "0").set("log.trailing.bytes", "0").launch(0);
@@ -150,6 +154,7 @@ final class RecoveredClusterTest {
 
     /** With it goes the only entry that names the new cluster; the one before names the old one, to which nobody answers. */
     @Test
+    @Tag("full")
     void shouldFindItsClusterWhenTheEntryThatNamesItIsDamaged() throws IOException {
         recover();
         cluster.launch(1);
@@ -179,6 +184,7 @@ final class RecoveredClusterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void shouldGoOnToTakeUpAMemberThatWasKilledBetweenTheOldNameAndTheNew(final boolean afterASnapshot) {
         if (afterASnapshot) {
             cluster.takeSnapshot(0);

@@ -77,6 +77,7 @@ final class ReleasedDataTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9"})
+    @Tag("full")
     void shouldContinueACluster(final String release) throws IOException {
         unpack(release);
         try (HandDrivenCluster cluster = new HandDrivenCluster(dir, ReleaseFixture.MEMBERS, ReleaseFixture.MEMBERS)) {
@@ -100,6 +101,7 @@ final class ReleasedDataTest {
     /** A backup by 7fa6afe ends at the newest snapshot; later ones include the log after it. */
     @ParameterizedTest
     @CsvSource({"7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome", "ac0424c9, node, 42, Rome"})
+    @Tag("full")
     void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
         unpack(release);
         new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
@@ -166,6 +168,7 @@ final class ReleasedDataTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9"})
+    @Tag("full")
     void shouldAddToABackupAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
         try (StorageEngine engine = StorageEngine.launch(context(dir.resolve("node")))) {
@@ -177,6 +180,7 @@ final class ReleasedDataTest {
 
     @ParameterizedTest
     @CsvSource({"7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster", "ac0424c9, cluster"})
+    @Tag("full")
     void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
         unpack(release);
         try (HandDrivenCluster cluster = new HandDrivenCluster(Files.createDirectory(dir.resolve("restored")), 1, 1)) {

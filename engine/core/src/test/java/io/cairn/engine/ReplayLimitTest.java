@@ -3,6 +3,7 @@ package io.cairn.engine;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.wal.io.SimulatedOperation;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
@@ -60,6 +61,7 @@ final class ReplayLimitTest {
 
     /** The disk of the snapshots is so slow that each takes about as long as the limit. */
     @Test
+    @Tag("full")
     void shouldSlowAWriterThatOutrunsTheSnapshots() {
         launch();
         final long[] busyUntilNs = {0};

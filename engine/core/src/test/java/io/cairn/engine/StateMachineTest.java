@@ -9,6 +9,7 @@ import io.cairn.engine.machine.RocksDbStateMachine;
 import io.cairn.fsm.StateMachine;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,6 +99,7 @@ final class StateMachineTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"invoker", "callers", "shared", "dedicated"})
+    @Tag("full")
     void shouldStopLoudlyWhenAMachineThrows(final String mode) {
         final AtomicReference<Throwable> told = new AtomicReference<>();
         final EngineContext poisoned = context(new WordCountMachine().poisonedBy("arsenic")).set("threading.mode", mode).failureHandler(told::set);
@@ -181,6 +183,7 @@ final class StateMachineTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepItsStateInAnEmbeddedDatabase() {
         final List<CompletableFuture<Long>> puts = new ArrayList<>();
         try (StorageEngine engine = StorageEngine.launch(rocks()); KeyValueStore store = engine.keyValueStore()) {

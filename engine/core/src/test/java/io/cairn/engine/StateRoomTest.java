@@ -18,6 +18,7 @@ import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.page.BTree;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ final class StateRoomTest {
     /** What a window of commands may take is more than the state has, what they do take is next to nothing. */
     @ParameterizedTest
     @ValueSource(strings = {"invoker", "callers", "shared", "dedicated"})
+    @Tag("full")
     void shouldWaitWhenOnlyCommandsOnTheirWayFillTheState(final String mode) {
         final int count = 3_000;
         final Map<Integer, Integer> statuses = new HashMap<>();
@@ -99,6 +101,7 @@ final class StateRoomTest {
     }
 
     @Test
+    @Tag("full")
     void shouldChargeABatchWhatItAddsAndLetAFullStateBeEmptied() {
         try (StorageEngine engine = StorageEngine.launch(context("shared", "4m")); KeyValueStore store = engine.keyValueStore()) {
             store.write(batch(0, 4_096, 8));
@@ -115,6 +118,7 @@ final class StateRoomTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeWritesRightAfterARangeDeleteHasEmptiedAFullState() {
         try (StorageEngine engine = StorageEngine.launch(context("shared", "8m")); KeyValueStore store = engine.keyValueStore()) {
             final int count = fill(store, 0);
@@ -207,6 +211,7 @@ final class StateRoomTest {
 
     /** As the log of a node is that stopped when its memory ended: it holds more than the state may take. */
     @Test
+    @Tag("full")
     void shouldStartWhenTheLogHoldsMoreThanTheStateMayTake() {
         final int count = 4_000;
         try (StorageEngine engine = StorageEngine.launch(context("shared", "16m").stateMachine("ledger", Understating::new));

@@ -2,6 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.KeyValueStore;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -145,6 +146,7 @@ final class TimeToLiveTest {
     }
 
     @Test
+    @Tag("full")
     void shouldCountTheTimeThatTheNodeWasOff() throws IOException {
         wallMs.addAndGet(DAY_MS);
         launch();
@@ -187,6 +189,7 @@ final class TimeToLiveTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeASnapshotWhenItIsDueThoughRestartsComeMoreOften() throws IOException {
         for (int run = 0; run < 3; run++) {
             launch("snapshot.trigger.interval", "10s");

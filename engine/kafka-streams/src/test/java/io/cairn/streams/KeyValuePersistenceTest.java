@@ -8,6 +8,7 @@ import org.apache.kafka.streams.errors.InvalidStateStoreException;
 import org.apache.kafka.streams.query.Position;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.KeyValueStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -164,6 +165,7 @@ class KeyValuePersistenceTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKeepKeysOfAnyLengthInOrder() {
         final KeyValueStore<Bytes, byte[]> store = bench(Map.of()).open(newStore());
         final String prefix = "k".repeat(LongKeys.PREFIX_BYTES);

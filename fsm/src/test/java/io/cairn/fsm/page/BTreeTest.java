@@ -136,6 +136,7 @@ class BTreeTest {
     }
 
     @Test
+    @Tag("full")
     void shouldShareLongPrefixes() {
         final int count = 50_000;
         for (int i = 0; i < count; i++) {

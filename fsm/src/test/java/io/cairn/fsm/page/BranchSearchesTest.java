@@ -1,6 +1,7 @@
 package io.cairn.fsm.page;
 
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -17,6 +18,7 @@ final class BranchSearchesTest {
     /** Keys differ only in every so many bytes, so that they tie in their heads, in the bytes after them, or in both. */
     @ParameterizedTest
     @CsvSource({"512, 1", "512, 5", "512, 20", "4096, 1", "4096, 3", "4096, 7", "4096, 8", "4096, 17"})
+    @Tag("full")
     void shouldChooseTheSameChildAsASingleSearch(final int pageSize, final int stride) {
         final Random random = new Random(stride);
         try (PageArena arena = new PageArena(new DirectExtentSource(), pageSize, 256, 1 << 16)) {

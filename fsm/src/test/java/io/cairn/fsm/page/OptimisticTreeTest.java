@@ -2,6 +2,7 @@ package io.cairn.fsm.page;
 
 import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
@@ -43,6 +44,7 @@ final class OptimisticTreeTest {
     private final SplittableRandom random = new SplittableRandom(26);
 
     @Test
+    @Tag("full")
     void shouldStampEveryChangedPageAndReadThePublishedVersionOrConflict() {
         for (int version = 0; version < 2_000; version++) {
             final TreeMap<byte[], byte[]> before = new TreeMap<>(model);

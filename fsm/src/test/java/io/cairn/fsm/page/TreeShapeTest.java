@@ -1,6 +1,7 @@
 package io.cairn.fsm.page;
 
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.SplittableRandom;
@@ -31,6 +32,7 @@ final class TreeShapeTest {
     }
 
     @Test
+    @Tag("full")
     void shouldFindRoomInBothHalvesWhenSeparatorsDifferWidelyInLength() {
         for (final int pageSize : new int[]{256, 512}) {
             try (PageArena arena = new PageArena(new DirectExtentSource(), pageSize, 256, 1 << 18)) {

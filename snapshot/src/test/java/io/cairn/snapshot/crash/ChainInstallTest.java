@@ -36,6 +36,7 @@ final class ChainInstallTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void shouldKeepAStateAndReportNoDamageWhenPowerFailsAtAnyOperation(final boolean hasOlderChain) {
         prepare(hasOlderChain);
         receiver.observer((number, operation, path) -> {

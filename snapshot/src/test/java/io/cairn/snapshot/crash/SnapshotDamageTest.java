@@ -106,6 +106,7 @@ final class SnapshotDamageTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
+    @Tag("full")
     void shouldNeverRestoreAWrongValueWhenManyBytesAreDamaged(final int format) {
         prepare(format);
         final List<Path> files = disk.files();

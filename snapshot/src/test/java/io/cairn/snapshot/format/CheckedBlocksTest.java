@@ -5,6 +5,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
@@ -48,6 +49,7 @@ final class CheckedBlocksTest {
     }
 
     @Test
+    @Tag("full")
     void shouldNoticeEveryFlippedByteAndNameIt() {
         final StoredFile file = write("f", 600);
         for (int i = 0; i < file.lengthBytes(); i++) {

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.plan;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -51,11 +52,13 @@ final class CleaningTraceTest {
     }
 
     @Test
+    @Tag("full")
     void shouldBoundTheCostOfUniformOverwritesInSmallSnapshots() {
         replay("uniform, 0.4 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 250, () -> random.nextInt(KEYS)), 1.45, 5.4, 0.35);
     }
 
     @Test
+    @Tag("full")
     void shouldBoundTheCostOfAHotSet() {
         final LongSupplier keys = () -> random.nextInt(random.nextInt(100) == 0 ? KEYS : KEYS / 20);
         replay("99 % of the puts on 5 % of the keys", new DirtyPageTrace(KEYS, 300, KEYS / 100, keys), 1.95, 6, 0.9);
@@ -68,6 +71,7 @@ final class CleaningTraceTest {
     }
 
     @Test
+    @Tag("full")
     void shouldBoundTheCostOfATrickleIntoALargeState() {
         replay("trickle, 2 puts a snapshot", new DirtyPageTrace(KEYS, 2_500, 2, () -> random.nextInt(KEYS)), 3.6, 5.3, 0.35);
     }

@@ -26,12 +26,14 @@ final class WalCrashTest {
 
     @ParameterizedTest
     @EnumSource(ForceMethod.class)
+    @Tag("full")
     void shouldStartWhenPowerFailsWhileADirectoryIsFormatted(final ForceMethod method) {
         run("format", 1, method).open().closeAndOpen().close();
     }
 
     @ParameterizedTest
     @EnumSource(ForceMethod.class)
+    @Tag("full")
     void shouldKeepForcedEntriesWhenPowerFailsBetweenAppends(final ForceMethod method) {
         final CrashRun run = run("append", 2, method).open();
         for (int i = 0; i < 10; i++) {

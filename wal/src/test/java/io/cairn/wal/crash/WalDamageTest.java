@@ -221,6 +221,7 @@ final class WalDamageTest {
 
     @ParameterizedTest
     @EnumSource(Left.class)
+    @Tag("full")
     void shouldReportAFileThatIsLostCutEmptyOrZeroAndNeverOpenAsIfNothingWere(final Left left) {
         final Subject sound = new Subject(left);
         for (int i = 0; i < sound.files.size(); i++) {

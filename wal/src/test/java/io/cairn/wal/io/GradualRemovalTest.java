@@ -2,6 +2,7 @@ package io.cairn.wal.io;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -82,6 +83,7 @@ final class GradualRemovalTest {
     }
 
     @Test
+    @Tag("full")
     void shouldWaitWhileSomebodyReadsTheFile() throws IOException {
         try (InputStream reader = Files.newInputStream(file)) {
             removal.delete(file);

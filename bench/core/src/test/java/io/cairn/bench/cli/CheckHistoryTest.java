@@ -3,6 +3,7 @@ package io.cairn.bench.cli;
 import io.cairn.bench.history.HistoryFile;
 import io.cairn.bench.report.Json;
 import io.cairn.engine.history.Operation;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,6 +127,7 @@ final class CheckHistoryTest {
         "[] | line 1: a JSON object is expected",
         "{\"op\": | line 1: not JSON"
     })
+    @Tag("full")
     void shouldNameTheLineThatIsNoOperation(final String line, final String words) throws IOException {
         assertEquals(1, check(line));
         assertEquals(1, err.toString().lines().count(), err.toString());

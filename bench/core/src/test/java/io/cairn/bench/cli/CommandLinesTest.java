@@ -157,6 +157,7 @@ final class CommandLinesTest {
 
     @ParameterizedTest
     @CsvSource({"disk, 14.5 ms a write", "paper, 2.90 ms a write", "network, in the network"})
+    @Tag("full")
     void shouldSayWhereElectionsWait(final String delay, final String expected) {
         assertEquals(0, run("election", "figure-16", "--timeouts", "12-24", "--trials", "5", "--delay", delay), err::toString);
         assertTrue(out.toString().contains(expected), out::toString);

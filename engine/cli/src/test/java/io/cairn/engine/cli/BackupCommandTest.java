@@ -73,6 +73,7 @@ final class BackupCommandTest {
     }
 
     @Test
+    @Tag("full")
     void shouldRestoreToJustBeforeAMistakenDelete() throws Exception {
         final long before;
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir.resolve("data")).profile("small"));

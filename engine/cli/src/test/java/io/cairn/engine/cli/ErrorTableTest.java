@@ -4,6 +4,7 @@ import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -235,6 +236,7 @@ class ErrorTableTest {
     }
 
     @TestFactory
+    @Tag("full")
     Stream<DynamicTest> shouldSayInOneLineWhatIsWrong() {
         return ROWS.stream().map(row -> DynamicTest.dynamicTest("cairn " + row.command(), () -> {
             final List<String> words = new ArrayList<>();
@@ -276,6 +278,7 @@ class ErrorTableTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeWhateverBytesComeAsABatch() {
         final byte[] junk = new byte[100_000];
         new SplittableRandom(7).nextBytes(junk);
@@ -288,6 +291,7 @@ class ErrorTableTest {
     }
 
     @Test
+    @Tag("full")
     void shouldWarnAndGoOnWithoutASnapshotThatIsDamaged() {
         final CliRun run = CliRun.of("kv", "get", "text", "--data-dir", place("badsnapshot").toString(), "--profile", "small");
         assertEquals(0, run.code, run.err);
@@ -296,6 +300,7 @@ class ErrorTableTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSayWhatIsDamagedInADocumentToo() {
         final CliRun run = CliRun.of("wal", "verify", place("corrupt").toString(), "--json");
         assertEquals(1, run.code);

@@ -94,6 +94,7 @@ final class ExportTest {
     }
 
     @Test
+    @Tag("full")
     void shouldOverwriteNothingUnlessAsked() {
         export(10);
         assertTrue(CliRun.refusal(1, "export", "--data-dir", path("a"), path("dump")).contains("exists already"));
@@ -106,6 +107,7 @@ final class ExportTest {
     }
 
     @Test
+    @Tag("full")
     void shouldDetectEveryTruncationAndEveryDamagedByte() throws IOException {
         export(4);
         final byte[] whole = Files.readAllBytes(dir.resolve("dump"));

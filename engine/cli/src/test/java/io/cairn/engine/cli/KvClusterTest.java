@@ -60,6 +60,7 @@ final class KvClusterTest {
     }
 
     @Test
+    @Tag("full")
     void shouldAnswerAsADirectoryDoes() throws IOException {
         assertTrue(kv("put", "user/1", "Ada").matches("OK index=\\d+\\R"));
         assertEquals("Ada\n", kv("get", "user/1"));

@@ -71,6 +71,7 @@ final class LimitsTest {
     }
 
     @Test
+    @Tag("full")
     void shouldStoreValuesOfExactlyTheReadmesLimits() throws IOException {
         storeAndRead(1536 << 10, "--data-dir", dir + "/data", "--profile", "small");
         storeAndRead(8 << 20, "--data-dir", dir + "/data", "--profile", "small", "--set", "wal.record.max=9m");

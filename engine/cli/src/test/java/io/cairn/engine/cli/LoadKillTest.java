@@ -58,6 +58,7 @@ class LoadKillTest {
     }
 
     @Test
+    @Tag("full")
     void shouldFindEveryAcknowledgedLineAfterAFewKills() throws IOException, InterruptedException {
         killAndCheck(3);
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -81,6 +82,7 @@ final class SavedFilesTest {
 
     /** A file, unlike an array, cannot be asked for more once it is closed. */
     @Test
+    @Tag("full")
     void shouldLoadAFileWithoutAFinalLineFeed() throws IOException {
         final String text = "a\t1\nb\t2";
         final Path file = dir.resolve("pairs");
@@ -169,6 +171,7 @@ final class SavedFilesTest {
     }
 
     @Test
+    @Tag("full")
     void shouldLoadWhatIsClearAndNameTheRest() throws IOException {
         load(1, "1", "line 2: 'J\\xf6rg\\t1' is not valid UTF-8; specify its encoding, such as --charset=windows-1252", "a\t1\nJ\u00F6rg\t1\n");
         load(0, "2", "", "a\t1\nJ\u00F6rg\t1\n", "--charset=windows-1252");

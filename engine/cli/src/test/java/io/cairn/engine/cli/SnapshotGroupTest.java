@@ -15,6 +15,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +103,7 @@ class SnapshotGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldShowTheNewestOrTheNamedOne() {
         final String newest = CliRun.success("snapshot", "show", dataDir.toString()).out;
         assertTrue(newest.contains("incremental on " + full.name()), newest);
@@ -121,6 +123,7 @@ class SnapshotGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldCallAPartNeitherDamagedNorRestorable(@TempDir final Path other) throws IOException {
         final UnsafeBuffer bytes = new UnsafeBuffer(ByteBuffer.allocateDirect(64));
         final Tables tables = new Tables(new PageArena(new DirectExtentSource(), 4096, 16, 1 << 10));
@@ -163,6 +166,7 @@ class SnapshotGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldNameFileAndOffsetWhenABitFlipped() throws IOException {
         final Path file = dir.resolve(full.name()).resolve(full.files().get(0).name());
         flipBit(file, Files.size(file) / 2);
@@ -204,6 +208,7 @@ class SnapshotGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSayWhenThereIsNothingToLookAt() throws IOException {
         final Path empty = Files.createDirectory(dataDir.resolve("empty"));
         final String none = dataDir.resolve("none").toString();
@@ -215,6 +220,7 @@ class SnapshotGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeASnapshotThatTheNextStartRestores(@TempDir final Path other) {
         final String place = other.toString();
         CliRun.success("kv", "put", "a", "b", "--data-dir", place, "--profile", "small");

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ class WalGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldDumpOnlyWhatIsAskedFor() {
         final String dump = CliRun.success("wal", "dump", dataDir.toString(), "--from", "2", "--payload").out;
         assertFalse(dump.contains(" index=1 "), dump);
@@ -83,6 +85,7 @@ class WalGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldNameFileOffsetAndIndexWhenABitFlipped() throws IOException {
         final Path segment = segment();
         final long offset = offsetOf(CliRun.success("wal", "dump", dataDir.toString()).out, 2);
@@ -107,6 +110,7 @@ class WalGroupTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSayWhenThereIsNoLog() {
         final Path snapshots = dataDir.resolve("snapshots");
         final String message = "cairn: no log in " + snapshots + ": it has no valid segment; name a data directory or its wal directory";

@@ -3,6 +3,7 @@ package io.cairn.engine.cli;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.StateMachine;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ class WalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void shouldShowDigestsEveryFewEntriesAndCompareThemWithThoseOfAnotherRun() throws IOException {
         final String output = replay("--every", "50", "--to", "225");
         final List<String> digests = digests(output);
@@ -85,6 +87,7 @@ class WalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void shouldReplayThroughAMachineOfOnesOwn() {
         final List<String> builtIn = digests(replay());
         assertEquals(builtIn, digests(replay("--machine", KeyValueStateMachine.class.getName())));
@@ -101,6 +104,7 @@ class WalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void shouldStartWhereItIsTold() {
         CliRun.success("snapshot", "take", dataDir.toString(), "--profile", "small");
         CliRun.success("kv", "put", "a", "b", "--data-dir", dataDir.toString(), "--profile", "small");
@@ -118,6 +122,7 @@ class WalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSayWhatIsWrongWithADirectory() throws IOException {
         final Path digest = dir.resolve("nothing");
         Files.writeString(digest, "no digest here");

@@ -4,6 +4,7 @@ import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.status.layout.HistogramRegion;
 import io.cairn.telemetry.LatencyHistogram;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -163,6 +164,7 @@ class PrometheusEndpointTest {
     }
 
     @Test
+    @Tag("full")
     void shouldDropWhoeverTakesTooLong() throws IOException {
         try (PrometheusEndpoint endpoint = PrometheusEndpoint.launch(counters.reader(), "127.0.0.1", 0, 1_000_000);
             Socket silent = new Socket("127.0.0.1", endpoint.port())) {

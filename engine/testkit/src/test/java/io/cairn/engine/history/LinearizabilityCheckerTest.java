@@ -272,6 +272,7 @@ final class LinearizabilityCheckerTest {
 
     /** Every order is tried for some thousands of short histories, most of them with one answer changed: verdict and smallest prefix must agree. */
     @Test
+    @Tag("full")
     void shouldAgreeWithEveryOrderOfShortHistories() {
         int bad = 0;
         for (long seed = 0; seed < 20_000; seed++) {
@@ -326,6 +327,7 @@ final class LinearizabilityCheckerTest {
 
     @ParameterizedTest
     @ValueSource(longs = {4, 5})
+    @Tag("full")
     void shouldAcceptALargeHistoryOfOneKey(final long seed) {
         history.addAll(new SimulatedRegisters(seed, 8, 1, 0.0002, false).history(LARGE));
         assertGood();
@@ -350,6 +352,7 @@ final class LinearizabilityCheckerTest {
 
     @ParameterizedTest
     @ValueSource(longs = {14, 15, 16})
+    @Tag("full")
     void shouldFindOneStaleReadInALargeHistory(final long seed) {
         history.addAll(new SimulatedRegisters(seed, 16, 50, 0.0, false).history(LARGE));
         final Operation read = readAfter(LARGE / 3);

@@ -1,5 +1,6 @@
 package io.cairn.engine.sim;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Map;
@@ -65,6 +66,7 @@ final class ReductionTest {
     }
 
     @Test
+    @Tag("full")
     void shouldDoTheSameAgainWithLess() {
         final Reduction reduction = Reduction.NONE.withoutKinds(Set.of("loss", "partition")).skipping(Set.of(1, 2)).between(0, 2_000_000_000L);
         final Simulation whole = new Simulation(7);

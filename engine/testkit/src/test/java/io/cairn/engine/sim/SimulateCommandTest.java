@@ -52,6 +52,7 @@ final class SimulateCommandTest {
     }
 
     @Test
+    @Tag("full")
     void shouldRunOneSeedWithLess() {
         assertEquals(0, run("--seed 2 --without loss,crash --faults-until 1s --clients 1"), err.toString());
         assertTrue(out.toString().startsWith("seed 2 --without crash,loss --faults-until 1.000s --clients 1"), out.toString());

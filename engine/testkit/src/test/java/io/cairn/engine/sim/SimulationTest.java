@@ -53,6 +53,7 @@ final class SimulationTest {
     }
 
     @Test
+    @Tag("full")
     void shouldBackUpRestoreMirrorAndExpire() {
         final Coverage coverage = run(4, Reduction.BASIC, mix -> mix.features().isRestore() && mix.features().isExpiryBurst());
         final List<Coverage.Event> expected = List.of(

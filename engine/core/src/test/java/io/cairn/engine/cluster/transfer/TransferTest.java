@@ -17,6 +17,7 @@ import io.cairn.wal.layout.Crc32c;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
@@ -305,6 +306,7 @@ final class TransferTest {
     }
 
     @Test
+    @Tag("full")
     void shouldComeThroughLossRepetitionDamageAndReordering() {
         for (int run = 0; run < 20; run++) {
             lossOneOf = 20;

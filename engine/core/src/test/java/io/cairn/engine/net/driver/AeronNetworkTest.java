@@ -15,6 +15,7 @@ import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.CountersReader;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,7 @@ final class AeronNetworkTest {
 
     @ParameterizedTest
     @EnumSource(value = DriverMode.class, names = {"INVOKER", "SHARED", "DEDICATED"})
+    @Tag("full")
     void shouldBuildAnotherOneWhenTheClientEnded(final DriverMode mode) {
         final Aeron first = launch(mode, this::newDirectory);
         first.close();
@@ -130,6 +132,7 @@ final class AeronNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void shouldConnectAgainWhenItStoodStillForTooLong() {
         final Path directory = dir.resolve("outside");
         try (MediaDriver driver = MediaDriver.launch(new MediaDriver.Context()

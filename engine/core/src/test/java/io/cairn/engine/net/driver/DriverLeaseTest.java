@@ -1,5 +1,6 @@
 package io.cairn.engine.net.driver;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ final class DriverLeaseTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeAwayWhatAKilledProcessLeftAndNothingElse() throws IOException, InterruptedException {
         final Path unlocked = Files.createDirectory(memory.resolve("cairn-driver-without-a-lock"));
         final Path foreign = Files.createDirectory(memory.resolve("of-somebody-else"));

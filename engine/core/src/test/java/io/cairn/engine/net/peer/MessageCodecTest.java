@@ -3,6 +3,7 @@ package io.cairn.engine.net.peer;
 import io.cairn.engine.raft.Message;
 import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Random;
@@ -96,6 +97,7 @@ final class MessageCodecTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTakeNoiseForWhatItIs() {
         final Random random = new Random(9);
         for (int i = 0; i < 100_000; i++) {

@@ -1,6 +1,7 @@
 package io.cairn.engine.net.tls;
 
 import io.cairn.engine.client.EngineException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ final class PemFileTest {
         "ecparam -genkey -name prime256v1 -out key, BEGIN EC PRIVATE KEY",
         "ecparam -genkey -name secp521r1 -noout -out key, BEGIN EC PRIVATE KEY",
         "genpkey -algorithm ed25519 -out key, BEGIN PRIVATE KEY"})
+    @Tag("full")
     void shouldShakeHandsWithKeysAsOpensslWritesThem(final String generate, final String label) throws IOException, InterruptedException {
         openssl(generate);
         openssl("req -x509 -key key -out certificate -subj /OU=member/OU=read/CN=x -addext subjectAltName=IP:127.0.0.1");

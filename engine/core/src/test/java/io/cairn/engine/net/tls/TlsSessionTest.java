@@ -75,6 +75,7 @@ final class TlsSessionTest {
 
     @ParameterizedTest
     @CsvSource({"lost, INTERRUPTED", "repeated, INTERRUPTED", "modified, PROTOCOL", "long, PROTOCOL"})
+    @Tag("full")
     void shouldDeliverNothingAfterABadFrame(final String fault, final TlsCause cause) {
         try (SessionPair pair = open()) {
             assertTrue(pair.client.send(new byte["long".equals(fault) ? SessionPair.MESSAGE_BYTES_MAX + 1 : 600]));
@@ -107,6 +108,7 @@ final class TlsSessionTest {
     }
 
     @Test
+    @Tag("full")
     void shouldNameTheCauseOnBothSidesWhenAClientIsRefused() {
         assertRefused(pair(OTHER_CA.issue(WRITER), CA.member(), false), true, TlsCause.UNTRUSTED, "issued by 'CN=other'");
         assertRefused(pair(new TestCa("ca").issue(WRITER), CA.member(), false), true, TlsCause.UNTRUSTED, "'CN=app,OU=write'");

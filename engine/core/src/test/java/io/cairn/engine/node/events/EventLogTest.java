@@ -2,6 +2,7 @@ package io.cairn.engine.node.events;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.event.Level;
@@ -43,6 +44,7 @@ final class EventLogTest {
     }
 
     @Test
+    @Tag("full")
     void shouldSayHowMuchALoggerWasTooSlowFor() throws InterruptedException {
         final CountDownLatch isBlocked = new CountDownLatch(1);
         final CountDownLatch mayGoOn = new CountDownLatch(1);

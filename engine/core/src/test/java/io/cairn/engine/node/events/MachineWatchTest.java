@@ -9,6 +9,7 @@ import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -49,6 +50,7 @@ final class MachineWatchTest {
     }
 
     @Test
+    @Tag("full")
     void shouldTellWhenTheDiskIsFullAndWhenItHasRoomAgain() {
         try (StorageEngine engine = launch(); AsyncKeyValue client = engine.newClient(); EventLog log = EventLog.open(EventLog.NO_MEMBER)) {
             final MachineWatch watch = new MachineWatch(log, EngineAccess.log(engine), counts, false);

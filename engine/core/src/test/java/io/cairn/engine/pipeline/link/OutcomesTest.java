@@ -4,6 +4,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +76,7 @@ class OutcomesTest {
     }
 
     @Test
+    @Tag("full")
     void shouldKnowTheNewestEntriesAndForgetOlderOnes() {
         start(99);
         recordUpTo(2_500_000);

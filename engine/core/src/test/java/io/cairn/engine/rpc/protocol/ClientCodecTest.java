@@ -2,6 +2,7 @@ package io.cairn.engine.rpc.protocol;
 
 import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Random;
@@ -85,6 +86,7 @@ final class ClientCodecTest {
 
     /** Bytes of anyone: the last ones that it may look at are the last ones of the buffer, so that a look beyond would throw. */
     @Test
+    @Tag("full")
     void shouldNeverFailOnRandomBytes() {
         final Random random = new Random(1);
         final byte[] bytes = new byte[160];
