@@ -73,6 +73,10 @@ final class HouseTest {
     @ArchTest
     static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.cairn.(**)").should().beFreeOfCycles();
 
+    /** Each package counts together with its subpackages. */
+    @ArchTest
+    static final ArchRule LAYERS_OF_THE_ENGINE_HAVE_NO_CYCLES = slices().matching("io.cairn.engine.(*)..").should().beFreeOfCycles();
+
     @ArchTest
     static final ArchRule RAFT_SEES_NOTHING_BUT_ITSELF_AND_PURE_VALUES = classes().that().resideInAPackage("io.cairn.engine.raft..")
         .should().onlyDependOnClassesThat().resideInAnyPackage(
@@ -131,7 +135,8 @@ final class HouseTest {
     static final ArchRule CLIENTS_KNOW_WHAT_JOINS_THEM_TO_THE_AGENTS_ONLY = noClasses()
         .that().resideInAnyPackage("io.cairn.engine.embedded..", "io.cairn.engine.rpc..")
         .should().dependOnClassesThat(resideInAPackage("io.cairn.engine.pipeline..")
-            .and(not(resideInAnyPackage("io.cairn.engine.pipeline.link..", "io.cairn.engine.pipeline.ring..")))
+            .and(not(resideInAnyPackage(
+                "io.cairn.engine.pipeline.link..", "io.cairn.engine.pipeline.ring..", "io.cairn.engine.pipeline.replication..")))
             // The deprecated former name of a class in pipeline.link.
             .and(not(name("io.cairn.engine.pipeline.ClientChannel"))));
 
@@ -153,10 +158,10 @@ final class HouseTest {
     @ArchTest
     static final ArchRule THE_NETWORK_KNOWS_NO_NODE = noClasses().that().resideInAPackage("io.cairn.engine.net..")
         .should().dependOnClassesThat().resideInAnyPackage(
-            "io.cairn.engine.node..", "io.cairn.engine.pipeline..", "io.cairn.engine.cluster.replication..", "io.cairn.engine.cluster.transfer..");
+            "io.cairn.engine.node..", "io.cairn.engine.pipeline..", "io.cairn.engine.storage..", "io.cairn.engine.cluster..");
 
     @ArchTest
-    static final ArchRule THE_CLUSTER_KNOWS_NO_AGENT = noClasses().that().resideInAPackage("io.cairn.engine.cluster..")
+    static final ArchRule REPLICATION_KNOWS_NO_AGENT = noClasses().that().resideInAPackage("io.cairn.engine.pipeline.replication..")
         .should().dependOnClassesThat().resideInAnyPackage("io.cairn.engine.pipeline", "io.cairn.engine.pipeline.sequencer..",
             "io.cairn.engine.pipeline.applier..", "io.cairn.engine.pipeline.syncer..", "io.cairn.engine.pipeline.snapshotter..");
 

@@ -2,13 +2,13 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.node.storage.History;
-import io.cairn.engine.node.storage.NodeSettings;
-import io.cairn.engine.node.storage.NodeStorage;
-import io.cairn.engine.node.storage.StoredMachine;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
+import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.StoredMachine;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.LogIncarnation;
 import io.cairn.wal.WriteAheadLog;

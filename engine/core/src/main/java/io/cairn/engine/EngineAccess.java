@@ -1,15 +1,15 @@
 package io.cairn.engine;
 
-import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.embedded.ClientLink;
 import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.node.backup.BackupSession;
-import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
+import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;

@@ -5,7 +5,7 @@ import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ProcessLimits;
-import io.cairn.engine.node.storage.NodeSettings;
+import io.cairn.engine.storage.NodeSettings;
 import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;

@@ -8,7 +8,7 @@ import io.cairn.engine.net.tls.MemberTls;
 import io.cairn.engine.net.tls.RefusalLog;
 import io.cairn.engine.net.tls.TlsService;
 import io.cairn.engine.node.events.SecurityEvents;
-import io.cairn.engine.node.storage.AuthRequiredMarker;
+import io.cairn.engine.storage.AuthRequiredMarker;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 

@@ -7,8 +7,8 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.MembersProof;
 import io.cairn.engine.net.auth.PeerAuthenticator;
-import io.cairn.engine.node.storage.AuthRequiredMarker;
-import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.storage.AuthRequiredMarker;
+import io.cairn.engine.storage.NodeStorage;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.BackupRig.Source;
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.RestoreMarker;
+import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OperationObserver;

@@ -2,7 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.node.storage.SimulationHooks;
+import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;

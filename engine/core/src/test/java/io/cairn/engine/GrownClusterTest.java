@@ -2,7 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.cluster.membership.MemberChange;
-import io.cairn.engine.cluster.replication.PendingChange;
+import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Proposal;
 import org.agrona.IoUtil;

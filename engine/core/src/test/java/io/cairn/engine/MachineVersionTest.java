@@ -2,7 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.MemberChange;
-import io.cairn.engine.cluster.replication.PendingChange;
+import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import org.agrona.IoUtil;

@@ -1,7 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.cluster.membership.MemberChange;
-import io.cairn.engine.cluster.replication.PendingChange;
+import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Proposal;

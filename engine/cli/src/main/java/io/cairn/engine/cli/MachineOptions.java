@@ -2,8 +2,8 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.node.storage.NodeStorage;
-import io.cairn.engine.node.storage.StoredMachine;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.StoredMachine;
 import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.MappedStorageIo;
 import picocli.CommandLine;

@@ -7,7 +7,7 @@ import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
-import io.cairn.engine.node.storage.History;
+import io.cairn.engine.storage.History;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.DirectBuffer;
 import picocli.CommandLine.Command;

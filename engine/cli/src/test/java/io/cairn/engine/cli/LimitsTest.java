@@ -2,7 +2,7 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.Members;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.node.storage.StateFactory;
+import io.cairn.engine.storage.StateFactory;
 import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,9 +1,9 @@
 package io.cairn.engine.node;
 
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.node.storage.NodeSettings;
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.ThreadEnd;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.wal.io.MappedStorageIo;
 
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline;
 
-import io.cairn.engine.node.storage.NodeSettings;
-import io.cairn.engine.node.storage.SimulationHooks;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.SimulationHooks;
 import org.agrona.concurrent.Agent;
 
 import java.util.SplittableRandom;

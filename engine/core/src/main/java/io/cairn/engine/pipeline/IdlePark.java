@@ -1,11 +1,11 @@
 package io.cairn.engine.pipeline;
 
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.node.storage.NodeSettings;
 import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.storage.NodeSettings;
 import org.agrona.concurrent.EpochClock;
 
 import java.util.concurrent.TimeUnit;

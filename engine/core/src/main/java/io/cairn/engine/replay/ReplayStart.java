@@ -2,7 +2,7 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ProcessLimits;
-import io.cairn.engine.node.storage.CacheSize;
+import io.cairn.engine.storage.CacheSize;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;

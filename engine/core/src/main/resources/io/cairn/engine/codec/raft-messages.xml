@@ -46,7 +46,7 @@
   </sbe:message>
 
   <!-- Said to members of any cluster and of none, so it is never dropped for its cluster id. -->
-  <sbe:message name="IntroductionMessage" id="2" description="What a member says of itself, engine.cluster.membership.Hello">
+  <sbe:message name="IntroductionMessage" id="2" description="What a member says of itself, engine.net.peer.Hello">
     <field name="clusterId" id="1" type="int64" description="Of the sender's cluster; 0: none yet"/>
     <field name="incarnation" id="2" type="int64" description="Identity of the sender's directory"/>
     <field name="listHash" id="3" type="int64" description="Equal wherever the list of members at the first start is"/>

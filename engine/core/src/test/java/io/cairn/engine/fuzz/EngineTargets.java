@@ -5,11 +5,11 @@ import io.cairn.engine.cluster.transfer.TransferFuzz;
 import io.cairn.engine.config.SettingsFuzz;
 import io.cairn.engine.net.peer.HelloFuzz;
 import io.cairn.engine.net.peer.MessageFuzz;
-import io.cairn.engine.node.storage.NodeFilesFuzz;
 import io.cairn.engine.pipeline.applier.CommandFuzz;
 import io.cairn.engine.rpc.protocol.AdminFuzz;
 import io.cairn.engine.rpc.protocol.ClientMessageFuzz;
 import io.cairn.engine.status.CountersFuzz;
+import io.cairn.engine.storage.NodeFilesFuzz;
 
 import java.util.List;
 

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where, int firstSeed, Reduction reduction) {
     private static final String RAFT = "engine/core:io/cairn/engine/raft/";
-    private static final String REPLICATION = "engine/core:io/cairn/engine/cluster/replication/";
+    private static final String REPLICATION = "engine/core:io/cairn/engine/pipeline/replication/";
     private static final String SNAPSHOT = "snapshot:io/cairn/snapshot/";
     private static final String CACHE = SNAPSHOT + "cache/";
     private static final String EMBEDDED = "engine/core:io/cairn/engine/embedded/";
@@ -129,7 +129,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "return Crc32c.compute(scratch, 0, prefixLength) == found;", "return true;", 60).startingAt(21),
             new Defect("drop-the-session-table-from-the-snapshot", "fsm:io/cairn/fsm/SessionTable.java",
                 "for (boolean isOn = rows.firstSession(); isOn;", "for (boolean isOn = false; isOn;", 60),
-            new Defect("apply-twice-after-a-restart", "engine/core:io/cairn/engine/node/storage/NodeStorage.java",
+            new Defect("apply-twice-after-a-restart", "engine/core:io/cairn/engine/storage/NodeStorage.java",
                 "!applierCursor.seek(appliedIndex + 1)", "!applierCursor.seek(Math.max(log.firstIndex(), appliedIndex))", 60),
             new Defect("keep-session-ids-across-a-restore", "fsm:io/cairn/fsm/SessionTable.java",
                 "if (historyId != ids.historyId()) {", "if (ids.historyId() == 0) {", 60, mix -> mix.features().isRestore()),

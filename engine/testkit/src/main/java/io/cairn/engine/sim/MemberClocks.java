@@ -1,6 +1,6 @@
 package io.cairn.engine.sim;
 
-import io.cairn.engine.node.storage.ClockFile;
+import io.cairn.engine.storage.ClockFile;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.SplittableRandom;

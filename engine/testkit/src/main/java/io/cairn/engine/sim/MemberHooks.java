@@ -1,6 +1,6 @@
 package io.cairn.engine.sim;
 
-import io.cairn.engine.node.storage.SimulationHooks;
+import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.snapshot.plan.Reason;
 import org.agrona.concurrent.NanoClock;
 

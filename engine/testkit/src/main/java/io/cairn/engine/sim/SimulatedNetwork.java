@@ -1,6 +1,6 @@
 package io.cairn.engine.sim;
 
-import io.cairn.engine.cluster.membership.Hello;
+import io.cairn.engine.net.peer.Hello;
 import io.cairn.engine.net.peer.MessageCodec;
 import io.cairn.engine.net.peer.RecordRun;
 import io.cairn.engine.net.peer.TransferChannel;

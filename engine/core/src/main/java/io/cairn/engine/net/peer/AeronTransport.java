@@ -13,7 +13,6 @@ import io.aeron.logbuffer.ControlledFragmentHandler;
 import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
-import io.cairn.engine.cluster.membership.Hello;
 import io.cairn.engine.net.auth.AuthenticatedStream;
 import io.cairn.engine.net.auth.PeerAuthenticator;
 import io.cairn.engine.net.driver.AeronSource;

@@ -1,7 +1,6 @@
 package io.cairn.engine.net.peer;
 
 import io.aeron.Aeron;
-import io.cairn.engine.cluster.membership.Hello;
 import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;

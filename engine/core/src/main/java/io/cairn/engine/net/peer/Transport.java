@@ -1,6 +1,5 @@
 package io.cairn.engine.net.peer;
 
-import io.cairn.engine.cluster.membership.Hello;
 import io.cairn.engine.net.driver.Sleeper;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Message;

@@ -1,7 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.History;
+import io.cairn.engine.storage.History;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;

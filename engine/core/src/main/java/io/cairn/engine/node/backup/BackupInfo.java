@@ -1,6 +1,6 @@
 package io.cairn.engine.node.backup;
 
-import io.cairn.engine.node.storage.CheckedLine;
+import io.cairn.engine.storage.CheckedLine;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;

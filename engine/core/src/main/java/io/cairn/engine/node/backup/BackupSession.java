@@ -1,7 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.versions.Version;
 import io.cairn.wal.io.StorageException;
 import org.agrona.CloseHelper;

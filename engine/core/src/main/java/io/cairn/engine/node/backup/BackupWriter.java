@@ -1,8 +1,8 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.History;
-import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;

@@ -1,14 +1,14 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.BootstrapFile;
-import io.cairn.engine.node.storage.ClockFile;
-import io.cairn.engine.node.storage.DivergedMarker;
-import io.cairn.engine.node.storage.History;
-import io.cairn.engine.node.storage.LogPlace;
-import io.cairn.engine.node.storage.MachineIdentity;
-import io.cairn.engine.node.storage.NodeStorage;
-import io.cairn.engine.node.storage.RestoreMarker;
+import io.cairn.engine.storage.BootstrapFile;
+import io.cairn.engine.storage.ClockFile;
+import io.cairn.engine.storage.DivergedMarker;
+import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.LogPlace;
+import io.cairn.engine.storage.MachineIdentity;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageIo;

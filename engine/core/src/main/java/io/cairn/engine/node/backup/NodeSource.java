@@ -1,11 +1,11 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.ClockFile;
-import io.cairn.engine.node.storage.NodeSettings;
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.storage.ClockFile;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotManifest;

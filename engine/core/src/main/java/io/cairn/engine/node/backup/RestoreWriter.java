@@ -1,11 +1,11 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.ClockFile;
-import io.cairn.engine.node.storage.History;
-import io.cairn.engine.node.storage.NodeSettings;
-import io.cairn.engine.node.storage.NodeStorage;
-import io.cairn.engine.node.storage.RestoreMarker;
+import io.cairn.engine.storage.ClockFile;
+import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.WalContext;

@@ -1,6 +1,6 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.wal.RecoveryReport;
 import io.cairn.wal.io.Fallbacks;
 import org.slf4j.event.Level;

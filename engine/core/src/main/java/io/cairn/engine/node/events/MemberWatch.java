@@ -1,10 +1,10 @@
 package io.cairn.engine.node.events;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.LogCursor;
 import org.slf4j.event.Level;

@@ -1,11 +1,11 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.clock.ClockNotice;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.storage.NodeStorage;
 
 /**
  * Polls the counters and positions that the agents already publish, and logs changes as events. This adds no work to the agents. Owned by the monitor

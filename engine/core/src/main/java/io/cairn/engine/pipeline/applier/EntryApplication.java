@@ -1,11 +1,11 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.node.storage.MachineVersions;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.storage.MachineVersions;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ChangeDetails;

@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.DigestMailbox;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ReadViews;

@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.clock;
 
-import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.storage.ClockFile;
 
 import java.util.concurrent.TimeUnit;
 

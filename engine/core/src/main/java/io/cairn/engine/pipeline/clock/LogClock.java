@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.clock;
 
-import io.cairn.engine.node.storage.ClockFile;
+import io.cairn.engine.storage.ClockFile;
 
 /**
  * Keeps log time: the timestamp of entries, by which keys and sessions expire. Log time advances with the monotonic clock, and slews towards the wall

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
-import io.cairn.engine.node.storage.NodeState;
+import io.cairn.engine.storage.NodeState;
 
 /**
  * Passes a state restored from another member's snapshot from the Snapshotter to the Applier. The Sequencer takes part because it owns the log and

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
-import io.cairn.engine.node.storage.ClockFile;
+import io.cairn.engine.storage.ClockFile;
 import io.cairn.telemetry.LatencyHistogram;
 
 import java.util.concurrent.atomic.LongAdder;

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
-import io.cairn.engine.node.storage.NodeState;
+import io.cairn.engine.storage.NodeState;
 
 /**
  * Passes a state restored from an older snapshot to the Applier, to replace a state with a damaged page. One rebuild runs at a time, and each write

@@ -1,20 +1,20 @@
 package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.cluster.replication.MemberCore;
-import io.cairn.engine.cluster.replication.MemberHealth;
-import io.cairn.engine.cluster.replication.Replicator;
-import io.cairn.engine.cluster.replication.SnapshotInstallation;
-import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.pipeline.clock.LogClock;
 import io.cairn.engine.pipeline.link.Position;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
+import io.cairn.engine.pipeline.replication.MemberCore;
+import io.cairn.engine.pipeline.replication.MemberHealth;
+import io.cairn.engine.pipeline.replication.Replicator;
+import io.cairn.engine.pipeline.replication.SnapshotInstallation;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.raft.Role;
+import io.cairn.engine.storage.NodeState;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;

@@ -1,13 +1,13 @@
 package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.cluster.replication.Configurations;
-import io.cairn.engine.cluster.replication.MemberCore;
 import io.cairn.engine.divergence.HashVote;
 import io.cairn.engine.divergence.OwnHashes;
 import io.cairn.engine.divergence.RangeHash;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.replication.Configurations;
+import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;

@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.sequencer;
 
-import io.cairn.engine.node.storage.NodeState;
 import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.storage.NodeState;
 
 /**
  * The parts of the Sequencer's duty cycle that involve other cluster members. The defaults do nothing and serve a single node. An {@code int} result

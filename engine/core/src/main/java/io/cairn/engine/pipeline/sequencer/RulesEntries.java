@@ -1,9 +1,9 @@
 package io.cairn.engine.pipeline.sequencer;
 
-import io.cairn.engine.cluster.replication.Configurations;
-import io.cairn.engine.cluster.replication.MemberCore;
-import io.cairn.engine.cluster.replication.PeerMachines;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.replication.Configurations;
+import io.cairn.engine.pipeline.replication.MemberCore;
+import io.cairn.engine.pipeline.replication.PeerMachines;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;

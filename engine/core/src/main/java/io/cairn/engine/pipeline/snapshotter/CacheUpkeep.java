@@ -1,13 +1,13 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.node.storage.NodeState;
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.RebuildHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.storage.NodeState;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.SnapshotFinding;

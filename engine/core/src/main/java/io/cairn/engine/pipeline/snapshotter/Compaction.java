@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.CompactionStatus;
-import io.cairn.engine.node.storage.NodeStorage;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.SnapshotHistory;

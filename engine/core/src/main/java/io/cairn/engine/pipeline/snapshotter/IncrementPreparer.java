@@ -6,13 +6,13 @@ import io.cairn.engine.cluster.transfer.TransferMessage;
 import io.cairn.engine.cluster.transfer.TransferOutlet;
 import io.cairn.engine.cluster.transfer.TransferSettings;
 import io.cairn.engine.cluster.transfer.TransferSource;
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.raft.Membership;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotStore;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.node.storage.LogRetention;
 import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.storage.LogRetention;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
 

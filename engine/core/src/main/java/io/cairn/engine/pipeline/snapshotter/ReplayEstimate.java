@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotManifest;
 
 /**

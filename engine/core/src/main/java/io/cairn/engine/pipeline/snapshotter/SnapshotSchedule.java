@@ -2,13 +2,13 @@ package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.node.storage.LogRetention;
-import io.cairn.engine.node.storage.NodeSettings;
-import io.cairn.engine.node.storage.NodeState;
-import io.cairn.engine.node.storage.NodeStorage;
-import io.cairn.engine.node.storage.SimulationHooks;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.storage.LogRetention;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeState;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;

@@ -1,10 +1,10 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.node.storage.NodeSettings;
-import io.cairn.engine.node.storage.NodeStorage;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;

@@ -2,12 +2,12 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
-import io.cairn.engine.cluster.replication.MemberControl;
-import io.cairn.engine.cluster.replication.PendingChange;
 import io.cairn.engine.codec.admin.ChangesRequestDecoder;
 import io.cairn.engine.codec.admin.VersionRequestDecoder;
 import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.replication.MemberControl;
+import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.rpc.protocol.AdminCodec;
 import io.cairn.engine.rpc.protocol.AdminFrames;

@@ -1,11 +1,11 @@
 package io.cairn.engine.rpc.server;
 
 import io.aeron.logbuffer.FrameDescriptor;
-import io.cairn.engine.cluster.replication.MemberControl;
 import io.cairn.engine.node.changes.Changes;
 import io.cairn.engine.node.changes.LogChanges;
 import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.ChangesWriter;

@@ -1,5 +1,6 @@
 package io.cairn.engine.cluster.membership;
 
+import io.cairn.engine.net.peer.Hello;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import org.junit.jupiter.api.Test;

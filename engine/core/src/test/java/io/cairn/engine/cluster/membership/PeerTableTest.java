@@ -1,5 +1,6 @@
 package io.cairn.engine.cluster.membership;
 
+import io.cairn.engine.net.peer.Hello;
 import org.junit.jupiter.api.Test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;

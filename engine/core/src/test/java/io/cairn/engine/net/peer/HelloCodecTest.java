@@ -1,6 +1,5 @@
 package io.cairn.engine.net.peer;
 
-import io.cairn.engine.cluster.membership.Hello;
 import io.cairn.engine.codec.IntroductionMessageEncoder;
 import io.cairn.engine.codec.MessageHeaderEncoder;
 import io.cairn.wal.layout.Crc32c;

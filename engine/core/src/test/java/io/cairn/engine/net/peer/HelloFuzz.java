@@ -1,6 +1,5 @@
 package io.cairn.engine.net.peer;
 
-import io.cairn.engine.cluster.membership.Hello;
 import io.cairn.engine.codec.IntroductionMessageEncoder;
 import io.cairn.engine.codec.MessageHeaderDecoder;
 import io.cairn.engine.fuzz.FuzzTarget;

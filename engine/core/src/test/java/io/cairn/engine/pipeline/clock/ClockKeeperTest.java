@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline.clock;
 
-import io.cairn.engine.node.storage.ClockFile;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.storage.ClockFile;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

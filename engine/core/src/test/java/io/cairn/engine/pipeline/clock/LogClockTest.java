@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.clock;
 
-import io.cairn.engine.node.storage.ClockFile;
+import io.cairn.engine.storage.ClockFile;
 import org.junit.jupiter.api.Test;
 
 import java.util.SplittableRandom;

@@ -1,0 +1,245 @@
+package io.cairn.engine.pipeline.replication;
+
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
+import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.link.WriteLimit;
+import io.cairn.engine.raft.Health;
+import io.cairn.engine.raft.MemberCondition;
+import io.cairn.engine.raft.Membership;
+import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.snapshot.plan.Reason;
+import io.cairn.wal.WriteAheadLog;
+import org.agrona.concurrent.NanoClock;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Derives the {@link MemberCondition} from the progress of the other agents, and reports it to the Raft core. An agent that hangs in a system call
+ * cannot report that itself, so the Sequencer watches for pending work that makes no progress.
+ *
+ * <p>Owned by the Sequencer's thread, except for {@link #condition}.
+ */
+public final class MemberHealth {
+    private static final int STALL_TIMEOUTS = 4;
+    private static final long STALL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long STALL_MAX_NS = TimeUnit.SECONDS.toNanos(3);
+    /** How long the Applier counts as throttled after its last pause for lack of disk space. */
+    private static final long SLOWED_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final RaftCore core;
+    private final WriteAheadLog log;
+    private final SyncerRequests syncer;
+    private final PipelinePositions positions;
+    private final PipelineCounts counts;
+    private final NanoClock clock;
+    private final int selfId;
+    private final long incarnation;
+    private final boolean syncsUnasked;
+    private final long stallNs;
+    private final Stall syncs;
+    private final Stall requests;
+    private final Stall segments;
+    private final Stall reads;
+    private final Lag applying;
+    private final Lag following;
+    private final Position updatedNs;
+    private long readWaits;
+    private long readWaitedNs;
+    private long applierStalledNs;
+    private long slowedUntilNs;
+    private long refusedAppends;
+    private long refusedAtPosition = -1;
+    private volatile MemberCondition condition = MemberCondition.NO_LEADER;
+
+    public MemberHealth(
+        final NodeSettings settings,
+        final MemberCore member,
+        final SyncerRequests syncer,
+        final PipelinePositions positions,
+        final PipelineCounts counts) {
+        this.syncer = syncer;
+        this.positions = positions;
+        this.counts = counts;
+        core = member.core;
+        log = member.log;
+        clock = settings.nanoClock();
+        selfId = member.settings.selfId();
+        incarnation = member.settings.incarnation();
+        final long timeoutNs = member.settings.raftSettings().electionTimeoutMaxNs();
+        stallNs = Math.max(timeoutNs, Math.max(STALL_MIN_NS, Math.min(STALL_MAX_NS, STALL_TIMEOUTS * timeoutNs)));
+        final Durability durability = settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class);
+        syncsUnasked = durability != Durability.OS;
+        syncs = new Stall(stallNs + (durability == Durability.INTERVAL ? settings.configuration().durationNs(ConfigKeys.DURABILITY_INTERVAL) : 0));
+        requests = new Stall(stallNs);
+        segments = new Stall(stallNs);
+        reads = new Stall(stallNs);
+        readWaitedNs = member.startNs - stallNs;
+        slowedUntilNs = member.startNs;
+        applying = new Lag(2 * stallNs, member.startNs, false);
+        following = new Lag(stallNs, member.startNs, true);
+        updatedNs = new Position(member.startNs);
+    }
+
+    /** Re-evaluates the member's condition. Must be called after {@link RaftCore#onTime}. */
+    public void onTime(final long nowNs) {
+        final boolean isStalled = isLogStalled(nowNs);
+        final long applied = positions.stateIndex();
+        final boolean isSlow = applying.update(core.commitIndex(), applied, nowNs);
+        final long leaderCommit = core.leaderCommitIndex();
+        final boolean isBehind = leaderCommit == RaftCore.NONE ? following.reset(nowNs) : following.update(leaderCommit, applied, nowNs);
+
+        final MemberCondition now;
+        if (log.allocator().isOutOfSpace()) {
+            now = MemberCondition.LOG_FULL;
+        } else if (isStalled) {
+            now = MemberCondition.LOG_STALLED;
+        } else if (positions.snapshotsFailing.get() != 0) {
+            now = MemberCondition.SNAPSHOTS_FAILING;
+        } else if (core.leaderId() == RaftCore.NONE) {
+            now = MemberCondition.NO_LEADER;
+        } else if (isJoining()) {
+            now = MemberCondition.JOINING;
+        } else if (isSlow) {
+            now = MemberCondition.APPLYING_SLOWLY;
+        } else {
+            now = isBehind || !core.countsInElections() ? MemberCondition.CATCHING_UP : MemberCondition.READY;
+        }
+        // A follower that is throttled for lack of disk space acknowledges only applied entries, or its growing log would consume the space that it
+        // is waiting for. Once it has applied all committed entries it acknowledges the rest, so commits always make progress.
+        final boolean isSlowed = isSlowedForSpace(nowNs) && core.leaderId() != selfId;
+        final boolean isFull = positions.volumeFull.get() != 0;
+        core.onVolume(isFull, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
+        // A member with a full volume stays ready, because it serves reads and deletes.
+        final boolean isDegraded = isSlow || now.isDiskFault() || isFull || isSlowed;
+        final boolean isNotApplying = now == MemberCondition.APPLYING_SLOWLY && !isSlowedForSpace(nowNs);
+        core.onHealth(isStalled ? Health.STALLED : isNotApplying ? Health.NOT_APPLYING : isDegraded ? Health.DEGRADED : Health.GOOD);
+        if (now != condition) {
+            condition = now;
+        }
+        updatedNs.set(nowNs);
+    }
+
+    private boolean isSlowedForSpace(final long nowNs) {
+        final WriteLimit limit = positions.writeLimit;
+        final long stalledNs = limit.stalledNs;
+        if (stalledNs != applierStalledNs && limit.stallReason == Reason.SPACE) {
+            slowedUntilNs = nowNs + SLOWED_NS;
+        }
+        applierStalledNs = stalledNs;
+        return nowNs - slowedUntilNs < 0;
+    }
+
+    private boolean isLogStalled(final long nowNs) {
+        final long durable = log.durablePosition();
+        final long appended = log.appendedPosition();
+        final boolean isSyncDue = appended != durable && (syncsUnasked || syncer.forceUpTo() > WriteAheadLog.index(durable));
+        if (counts.stalled.getPlain() != refusedAppends) {
+            refusedAppends = counts.stalled.getPlain();
+            refusedAtPosition = appended;
+        }
+        final boolean isSegmentDue = refusedAtPosition == appended && log.allocator().readyCount() == 0 && !log.allocator().isOutOfSpace();
+        final boolean areSyncsStalled = syncs.update(isSyncDue, durable, nowNs);
+        final boolean areRequestsStalled = requests.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
+        final boolean areReadsStalled = reads.update(isCommitWaitingForReads(nowNs), core.commitIndex(), nowNs);
+        return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled;
+    }
+
+    /**
+     * Returns true if commits are waiting for entries to be read from disk and sent to followers. Without fsyncs, this may be the only sign of a hung
+     * disk.
+     */
+    private boolean isCommitWaitingForReads(final long nowNs) {
+        if (counts.readWaits.getPlain() != readWaits) {
+            readWaits = counts.readWaits.getPlain();
+            readWaitedNs = nowNs;
+        }
+        return nowNs - readWaitedNs < stallNs / 2 && core.commitIndex() < core.lastIndex();
+    }
+
+    /**
+     * Returns true until this member has joined the cluster. A permanent learner has joined once it is in the configuration; a new voter only when
+     * joint consensus has ended.
+     */
+    private boolean isJoining() {
+        final Membership membership = core.membership();
+        final long self = 1L << selfId;
+        final boolean isToVote = (membership.target() & ~membership.voters() & self) != 0 ||
+            membership.isJoint() && (membership.voters() & ~membership.outgoing() & self) != 0;
+        return !membership.isMember(selfId) || membership.incarnation(selfId) != incarnation || isToVote;
+    }
+
+    /**
+     * Returns the latest condition, or UNRESPONSIVE if the Sequencer has stopped updating it. The Sequencer can hang if it fsyncs inline, or shares
+     * its thread with a blocked Applier. May be called from any thread.
+     */
+    public MemberCondition condition() {
+        return clock.nanoTime() - updatedNs.get() > stallNs ? MemberCondition.UNRESPONSIVE : condition;
+    }
+
+    /** Returns the condition computed by the last {@link #onTime} call, without checking whether the Sequencer is responsive. */
+    public MemberCondition lastCondition() {
+        return condition;
+    }
+
+    /** Detects work that has been pending for too long without progress. */
+    private static final class Stall {
+        private final long limitNs;
+        private boolean wasPending;
+        private long seenProgress;
+        private long sinceNs;
+
+        Stall(final long limitNs) {
+            this.limitNs = limitNs;
+        }
+
+        boolean update(final boolean isPending, final long progress, final long nowNs) {
+            if (!isPending || !wasPending || progress != seenProgress) {
+                sinceNs = nowNs;
+            }
+            wasPending = isPending;
+            seenProgress = progress;
+            return nowNs - sinceNs > limitNs;
+        }
+    }
+
+    /**
+     * Detects that an index is falling behind a moving target, using catch-up rounds as Raft does for learners. The index is lagging from the time a
+     * round exceeds the limit until a round completes within it.
+     */
+    private static final class Lag {
+        private final long limitNs;
+        private boolean isLagging;
+        private long roundTarget = RaftCore.NONE;
+        private long roundStartNs;
+
+        Lag(final long limitNs, final long nowNs, final boolean isLagging) {
+            this.limitNs = limitNs;
+            this.isLagging = isLagging;
+            roundStartNs = nowNs;
+        }
+
+        boolean reset(final long nowNs) {
+            isLagging = true;
+            roundTarget = RaftCore.NONE;
+            roundStartNs = nowNs;
+            return true;
+        }
+
+        boolean update(final long target, final long reached, final long nowNs) {
+            final boolean isLate = roundTarget != RaftCore.NONE && nowNs - roundStartNs > limitNs;
+            if (reached < roundTarget) {
+                isLagging |= isLate;
+            } else {
+                isLagging = reached < target && (isLate || isLagging && roundTarget == RaftCore.NONE);
+                roundTarget = target;
+                roundStartNs = nowNs;
+            }
+            return isLagging;
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.cairn.engine.pipeline.replication;
+
+import java.util.List;
+import java.util.function.ObjIntConsumer;
+
+/** A requested membership change that has not been proposed or rejected yet. Owned by the Sequencer's thread. */
+public final class PendingChange {
+    /** The result code for an invalid or unsafe change. It differs from all {@link io.cairn.engine.raft.Proposal} constants. */
+    public static final int REFUSED = -1;
+
+    private final List<Edit> edits;
+    private final boolean force;
+    private final ObjIntConsumer<String> answer;
+    private long deadlineNs;
+
+    /**
+     * One addition, removal or promotion within a membership change.
+     *
+     * @param action one of the constants of {@link io.cairn.engine.cluster.membership.MemberChange}.
+     * @param endpoint the HOST:PORT of a new member; empty for other actions.
+     */
+    public record Edit(int action, int id, String endpoint) {
+    }
+
+    /**
+     * @param force true to proceed even if a new member does not respond or the change would lose the quorum.
+     * @param answer receives a message for the operator and a result code: a {@link io.cairn.engine.raft.Proposal} constant or {@link #REFUSED}.
+     */
+    public PendingChange(final List<Edit> edits, final boolean force, final ObjIntConsumer<String> answer) {
+        this.edits = List.copyOf(edits);
+        this.force = force;
+        this.answer = answer;
+    }
+
+    List<Edit> edits() {
+        return edits;
+    }
+
+    boolean isForced() {
+        return force;
+    }
+
+    void deadlineNs(final long value) {
+        deadlineNs = value;
+    }
+
+    long deadlineNs() {
+        return deadlineNs;
+    }
+
+    void answer(final int code, final String text) {
+        answer.accept(text, code);
+    }
+}

@@ -1,0 +1,172 @@
+package io.cairn.engine.pipeline.replication;
+
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.net.peer.RecordRun;
+import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.raft.Message;
+import io.cairn.engine.raft.Outcome;
+import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.raft.RaftLog;
+import io.cairn.wal.LogCursor;
+import io.cairn.wal.LogRepair;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.concurrent.UnsafeBuffer;
+
+/**
+ * Performs the I/O for {@link io.cairn.engine.raft.Repair} on the Sequencer's thread. It reads the records that peers request, passes received
+ * records to the Syncer, which alone may write and fsync them, and reports the result to the Raft core.
+ *
+ * <p>Crash safety: a record counts as repaired only after the Syncer has fsynced it ({@link LogRepair}), and only then is the core notified. Records
+ * are copied before their message is released. Allocates only during a repair.
+ */
+final class Repairer {
+    /** The maximum number of records in one repair response. */
+    static final int RECORDS_MAX = 16;
+
+    private final RaftCore core;
+    private final WriteAheadLog log;
+    private final LogRepair repairs;
+    private final LogTerms logTerms;
+    private final SyncerRequests syncerRequests;
+    private final PipelineCounts counts;
+    private final Configurations configurations;
+    private final Wakeup syncerWakeup;
+    private final RecordRun run = new RecordRun();
+    private LogCursor cursor;
+    private UnsafeBuffer received = new UnsafeBuffer(0, 0);
+    private int receivedCount;
+    private long receivedIndex;
+    private boolean writing;
+    private boolean endRequested;
+    private boolean isStoredAsUnverified;
+    private int knownCount;
+    private long knownFirst = RaftLog.NO_FAULT;
+    private long lastTimestampMs;
+
+    Repairer(final MemberCore member, final SyncerRequests syncer, final PipelineCounts counts) {
+        this.counts = counts;
+        core = member.core;
+        log = member.log;
+        repairs = log.repairs();
+        isStoredAsUnverified = repairs.isUnverified();
+        logTerms = member.logTerms;
+        configurations = member.configurations;
+        syncerRequests = syncer;
+        syncerWakeup = syncer.wakeup();
+    }
+
+    /** Notifies the Raft core and returns true if damage was found or repaired since the last call. */
+    boolean hasChanged() {
+        if (repairs.isAnySuspect()) {
+            syncerWakeup.signal();
+        }
+        final long first = logTerms.faultyFrom(0);
+        final int count = logTerms.faultyCount();
+        if (count == knownCount && first == knownFirst) {
+            return false;
+        }
+        knownCount = count;
+        knownFirst = first;
+        counts.faultyRanges.set(count);
+        core.repair().onFaults();
+        return true;
+    }
+
+    /** Copies the records of a peer's repair response and asks the Syncer to write them to the log. */
+    void take(final Message message, final RecordRun records) {
+        final int length = records.length();
+        if (received.capacity() < length) {
+            received = new UnsafeBuffer(NativeMemory.allocate(length));
+        }
+        received.putBytes(0, records.buffer(), 0, length);
+        receivedIndex = message.logIndex;
+        receivedCount = core.repair().provedCount(records.count());
+        writing = true;
+        syncerRequests.repair.submit(new SyncerRequests.Repair(received, receivedIndex, receivedCount, length));
+    }
+
+    /**
+     * Reports finished repair writes to the Raft core, and persists that the log is verified or has regained its lost end.
+     *
+     * @return {@link Outcome#TRUNCATE} if the caller must truncate the log now, {@link Outcome#DONE} if a write has finished, or else
+     *     {@link Outcome#IGNORED}.
+     */
+    int pursue() {
+        if (isStoredAsUnverified && !core.isLogUnverified()) {
+            // Nothing needs to wait for this write: if a crash loses it, the log is simply verified again.
+            isStoredAsUnverified = false;
+            syncerRequests.verified.submit(null);
+        }
+        if (core.repair().isEndFound() && !endRequested) {
+            endRequested = true;
+            syncerRequests.endFound.submit(null);
+        }
+        if (endRequested && syncerRequests.endFound.isDone()) {
+            endRequested = false;
+            core.repair().endLost(false);
+        }
+        if (!writing || !syncerRequests.repair.isDone() || core.isBusy()) {
+            return Outcome.IGNORED;
+        }
+        writing = false;
+        final int written = syncerRequests.repair.result().count();
+        int at = 0;
+        for (int i = 0; i < written; i++) {
+            final int length = received.getInt(at) - RecordDescriptor.HEADER_LENGTH;
+            lastTimestampMs = Math.max(lastTimestampMs, received.getLong(at + RecordDescriptor.TIMESTAMP_OFFSET));
+            if (received.getShort(at + RecordDescriptor.TYPE_OFFSET) == RecordDescriptor.CONFIGURATION) {
+                onConfiguration(receivedIndex + i, at, length);
+            }
+            at += RecordDescriptor.alignedLength(length);
+        }
+        counts.repairedRecords.set(counts.repairedRecords.getPlain() + written);
+        return core.repair().onWritten(syncerRequests.repair.result().result() == LogRepair.MISMATCH);
+    }
+
+    private void onConfiguration(final long index, final int at, final int length) {
+        if (index > configurations.index()) {
+            configurations.adopt(index, ConfigurationCodec.decode(received, at + RecordDescriptor.HEADER_LENGTH, length));
+            core.log().onConfigurationRepaired();
+        }
+    }
+
+    /**
+     * Reads the records from {@code index} on for a peer's repair request.
+     *
+     * @param bytesMax the number of bytes that fit in one message.
+     * @return the records, or null if they cannot be read or are damaged.
+     */
+    RecordRun read(final long index, final int bytesMax) {
+        if (cursor == null) {
+            cursor = log.newCursor();
+        }
+        if (!cursor.seek(index) || !cursor.nextRun(index + RECORDS_MAX - 1, bytesMax) || !cursor.verifyRun()) {
+            cursor.release();
+            return null;
+        }
+        run.wrap(cursor.buffer(), cursor.runOffset(), cursor.runLength(), cursor.runCount(), cursor.segmentId());
+        return run;
+    }
+
+    /** Releases the records returned by {@link #read}, whether or not they were sent. */
+    void release() {
+        if (cursor != null) {
+            cursor.release();
+        }
+    }
+
+    /** Returns the highest timestamp among the repaired entries. */
+    long lastTimestampMs() {
+        return lastTimestampMs;
+    }
+
+    void close() {
+        if (cursor != null) {
+            cursor.close();
+        }
+    }
+}

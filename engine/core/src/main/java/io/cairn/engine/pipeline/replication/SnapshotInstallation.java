@@ -1,0 +1,166 @@
+package io.cairn.engine.pipeline.replication;
+
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.pipeline.link.ApplierRequests;
+import io.cairn.engine.pipeline.link.InstallHandover;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.raft.RaftLog;
+import io.cairn.engine.raft.Role;
+import io.cairn.engine.storage.NodeState;
+import io.cairn.wal.WriteAheadLog;
+
+/**
+ * The Sequencer's part in installing a snapshot from another member. It decides whether the snapshot is needed, blocks appends while the log is
+ * reset, and notifies the Raft core. Owned by the Sequencer's thread.
+ *
+ * <p>There are two cases (dissertation, figure 5.3). If the log contains the snapshot's last entry with the same term, only the state is replaced and
+ * the later entries are kept. Otherwise the log has diverged or ends before the snapshot, and is reset to start after it. The core gets no messages
+ * from the request to swap the state until the log continues the snapshot, so the commit index cannot move in between.
+ *
+ * <p>The state is swapped before the log is reset, so that the Applier never reads entries that are gone. A crash at any step is recovered through
+ * the {@code InstallIntent}, which is written before the snapshot is published.
+ */
+public final class SnapshotInstallation {
+    private final RaftCore core;
+    private final LogTerms logTerms;
+    private final WriteAheadLog log;
+    private final Configurations configurations;
+    private final InstallHandover handover;
+    private final SyncerRequests syncerRequests;
+    private final UnappliedCommands unapplied;
+    private final PipelinePositions positions;
+    private final Replicator replicator;
+    private final Wakeup applierWakeup;
+    private boolean logBusy;
+    private boolean resetRequested;
+    private boolean wasLogReset;
+    private NodeState installed;
+
+    /**
+     * @param unapplied fails the pending commands whose entries the snapshot replaces.
+     * @param syncer resets the log.
+     * @param applier swaps the state.
+     */
+    public SnapshotInstallation(
+        final MemberCore member,
+        final Replicator replicator,
+        final UnappliedCommands unapplied,
+        final PipelinePositions positions,
+        final SyncerRequests syncer,
+        final ApplierRequests applier) {
+        this.replicator = replicator;
+        this.unapplied = unapplied;
+        this.positions = positions;
+        core = member.core;
+        log = member.log;
+        logTerms = member.logTerms;
+        configurations = member.configurations;
+        syncerRequests = syncer;
+        handover = applier.install();
+        applierWakeup = applier.wakeup();
+    }
+
+    /** Returns true while an installation is in progress, during which the Sequencer must not append entries or exchange Raft messages. */
+    public boolean isLogBusy() {
+        return logBusy;
+    }
+
+    /** Returns the state installed since the last call, or null if there is none. */
+    public NodeState takeInstalled() {
+        final NodeState taken = installed;
+        installed = null;
+        return taken;
+    }
+
+    /** Returns true if the last installation discarded the log, instead of keeping the entries after the snapshot. */
+    public boolean wasLogReset() {
+        return wasLogReset;
+    }
+
+    /** Advances a pending installation by one step. Returns the amount of work done. */
+    public int doWork() {
+        final long state = handover.state();
+        if (state == InstallHandover.OFFERED) {
+            return decide(handover.next());
+        }
+        if (state == InstallHandover.UNNEEDED) {
+            logBusy = false;
+            handover.declined();
+            return 1;
+        }
+        return state == InstallHandover.SWAPPED ? continueLog(handover.next()) : 0;
+    }
+
+    private int decide(final NodeState next) {
+        // A log that has lost the term of its last entry accepts no appends until it is reset, so it needs the snapshot even if that index is
+        // committed.
+        final boolean needsReset = core.lastTerm() == RaftLog.UNKNOWN && next.index() == log.lastIndex();
+        if (core.commitIndex() >= next.index() && !needsReset) {
+            if (log.firstIndex() > next.index() + 1) {
+                handover.declined();
+            } else {
+                swap();
+            }
+            return 1;
+        }
+        if (core.role() == Role.LEADER && !core.repair().isRepairingLeader() || core.isBusy() || core.term() < next.term()) {
+            // Try again later. A leader has all committed entries and will soon learn that they are committed; a hard state write or truncation ends
+            // soon; and the snapshot's term arrives with the next message.
+            return 0;
+        }
+        logBusy = true;
+        swap();
+        return 1;
+    }
+
+    private void swap() {
+        wasLogReset = false;
+        handover.swap();
+        applierWakeup.signal();
+    }
+
+    private int continueLog(final NodeState next) {
+        if (!logBusy) {
+            unapplied.refuse(handover.appliedBefore() + 1, next.index());
+            if (configurations.closeGap(next.index(), ConfigurationCodec.decode(next.manifest().configuration()))) {
+                core.log().onConfigurationAppended();
+                replicator.onInstalled();
+            }
+            return finish(next);
+        }
+        if (resetRequested) {
+            if (!syncerRequests.reset.isDone()) {
+                return 0;
+            }
+            resetRequested = false;
+        } else if (log.lastIndex() >= next.index() && log.termAt(next.index()) == next.term()) {
+            unapplied.refuse(handover.appliedBefore() + 1, next.index());
+        } else {
+            unapplied.refuse(handover.appliedBefore() + 1, log.lastIndex());
+            replicator.releaseCursors();
+            resetRequested = true;
+            wasLogReset = true;
+            syncerRequests.reset.submit(new SyncerRequests.LastIncluded(next.index(), next.term(), next.chain()));
+            return 1;
+        }
+        final long position = log.appendedPosition();
+        final long last = WriteAheadLog.index(position);
+        core.repair().endLost(log.repairs().isEndLost());
+        configurations.installed(next.index(), ConfigurationCodec.decode(next.manifest().configuration()));
+        core.log().onSnapshotInstalled(next.index(), last, log.lastTerm(), WriteAheadLog.generation(position));
+        positions.appended.set(last);
+        replicator.onInstalled();
+        logBusy = false;
+        return finish(next);
+    }
+
+    private int finish(final NodeState next) {
+        logTerms.covered(next.index());
+        installed = next;
+        handover.installed();
+        return 1;
+    }
+}

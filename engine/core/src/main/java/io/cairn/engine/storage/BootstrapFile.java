@@ -1,0 +1,118 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.Crc32c;
+import org.agrona.BufferUtil;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.file.Path;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
+/**
+ * The file {@code founding} in a member's data directory. It holds one of these configurations:
+ * <ul>
+ * <li>Before the cluster is known: the initial member list without a cluster id. This marks the directory as that of an empty member.</li>
+ * <li>After a bootstrap: the cluster's first configuration, which all initial members compute alike. It applies until the log has a configuration
+ * entry.</li>
+ * <li>After the member was added to a cluster, or the cluster was recovered: a configuration without incarnations. Only its cluster id is used, and
+ * overrides the ids of earlier clusters in the log.</li>
+ * </ul>
+ *
+ * <pre>
+ *  0 magic CAIRNFND | 8 version i32 | 12 length i32 | 16 configuration | crc i32 of all preceding bytes
+ * </pre>
+ *
+ * <p>Crash safety: a temporary file is written, fsynced and renamed, and the directory is fsynced, before the member first votes or campaigns in this
+ * configuration. A crash before the rename leaves an empty member, which computes the same configuration again. A member that loses the file gets the
+ * configuration from the other members' logs.
+ */
+public final class BootstrapFile {
+    public static final String FILE_NAME = "founding";
+
+    private static final String TEMPORARY_NAME = "founding.tmp";
+    private static final long MAGIC = 0x444E_464E_5249_4143L;
+    private static final int VERSION = 1;
+    /** The highest plausible format version. A larger value means that the file is damaged rather than newer. */
+    private static final int VERSION_POSSIBLE = 1_000;
+    private static final int HEADER_LENGTH = 16;
+    private static final int LENGTH_MAX = 1 << 16;
+
+    private final StorageIo storageIo;
+    private final Path dir;
+
+    public BootstrapFile(final StorageIo storageIo, final Path dir) {
+        this.storageIo = storageIo;
+        this.dir = dir;
+    }
+
+    /**
+     * Throws if the file has a newer format version. Must be called before the directory is modified, so that a newer release's file is not treated
+     * as damage.
+     */
+    void refuseNewer() {
+        final Path path = dir.resolve(FILE_NAME);
+        if (storageIo.exists(path)) {
+            final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(HEADER_LENGTH, 64));
+            try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
+                final boolean isRead = file.read(0, buffer, 0, HEADER_LENGTH) == HEADER_LENGTH;
+                final int version = buffer.getInt(8, LITTLE_ENDIAN);
+                if (isRead && buffer.getLong(0, LITTLE_ENDIAN) == MAGIC && version > VERSION && version <= VERSION_POSSIBLE) {
+                    throw new EngineException(
+                        path + ": the file has format version " + version + ", this program knows " + VERSION + "; use a newer program");
+                }
+            }
+        }
+    }
+
+    /**
+     * Returns the encoded configuration, or null if the file does not exist.
+     *
+     * @throws EngineException if the file is damaged.
+     */
+    public byte[] read() {
+        final Path path = dir.resolve(FILE_NAME);
+        if (!storageIo.exists(path)) {
+            return null;
+        }
+        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(LENGTH_MAX, 64));
+        final int found;
+        try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
+            found = Math.max(0, file.read(0, buffer, 0, LENGTH_MAX));
+        }
+        final int length = found < HEADER_LENGTH + Integer.BYTES ? -1 : buffer.getInt(12, LITTLE_ENDIAN);
+        if (length < 0 || length != found - HEADER_LENGTH - Integer.BYTES || buffer.getLong(0, LITTLE_ENDIAN) != MAGIC ||
+            buffer.getInt(8, LITTLE_ENDIAN) != VERSION ||
+            buffer.getInt(HEADER_LENGTH + length, LITTLE_ENDIAN) != Crc32c.compute(buffer, 0, HEADER_LENGTH + length)) {
+            throw new EngineException(
+                path + ": damaged, the initial member list cannot be read: restore it, or delete it and let the cluster add this member again");
+        }
+        final byte[] configuration = new byte[length];
+        buffer.getBytes(HEADER_LENGTH, configuration);
+        return configuration;
+    }
+
+    /** Atomically replaces the file with an encoded configuration. It is durable when this method returns. */
+    public void write(final byte[] configuration) {
+        final Path temporary = dir.resolve(TEMPORARY_NAME);
+        if (storageIo.exists(temporary)) {
+            storageIo.delete(temporary);
+        }
+        final int length = HEADER_LENGTH + configuration.length;
+        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(length + Integer.BYTES, 64));
+        buffer.putLong(0, MAGIC, LITTLE_ENDIAN);
+        buffer.putInt(8, VERSION, LITTLE_ENDIAN);
+        buffer.putInt(12, configuration.length, LITTLE_ENDIAN);
+        buffer.putBytes(HEADER_LENGTH, configuration);
+        buffer.putInt(length, Crc32c.compute(buffer, 0, length), LITTLE_ENDIAN);
+        try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
+            file.write(0, buffer, 0, length + Integer.BYTES);
+            file.force();
+        }
+        storageIo.rename(temporary, dir.resolve(FILE_NAME));
+        storageIo.forceDirectory(dir);
+    }
+}

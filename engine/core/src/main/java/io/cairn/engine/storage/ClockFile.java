@@ -1,0 +1,76 @@
+package io.cairn.engine.storage;
+
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.Crc32c;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.file.Path;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
+/**
+ * The file {@code clock} in a data directory. It stores the offset between log time and this machine's wall clock, so that a restarted node can
+ * compute how long it was down even if the wall clock is wrong by a constant amount.
+ *
+ * <pre>
+ *  0 magic CAIRNCLK | 8 log time minus wall clock, ms, i64 | 16 crc i32 of all preceding bytes
+ * </pre>
+ *
+ * <p>Crash safety: whenever the offset has changed by 250 ms, a temporary file is written, fsynced and renamed, and the directory is fsynced. A crash
+ * before the rename leaves the previous offset, with the same effect as setting the wall clock while the node was down. If the file is missing,
+ * damaged or of a newer format, the offset is unknown, as it is for directories of older releases.
+ */
+public final class ClockFile {
+    /** The value for an unknown offset between log time and the wall clock. */
+    public static final long UNKNOWN = Long.MIN_VALUE;
+
+    static final String FILE_NAME = "clock";
+
+    private static final String TEMPORARY_NAME = "clock.tmp";
+    private static final long MAGIC = 0x4B4C_434E_5249_4143L;
+    private static final int OFFSET_OFFSET = 8;
+    private static final int CRC_OFFSET = 16;
+    private static final int LENGTH = 20;
+
+    private final StorageIo storageIo;
+    private final Path dir;
+
+    public ClockFile(final StorageIo storageIo, final Path dir) {
+        this.storageIo = storageIo;
+        this.dir = dir;
+    }
+
+    /** Returns log time minus wall-clock time in milliseconds, or {@link #UNKNOWN}. */
+    public long read() {
+        final Path path = dir.resolve(FILE_NAME);
+        if (!storageIo.exists(path)) {
+            return UNKNOWN;
+        }
+        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
+        try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
+            final boolean isWhole = file.size() == LENGTH && file.read(0, buffer, 0, LENGTH) == LENGTH &&
+                buffer.getLong(0, LITTLE_ENDIAN) == MAGIC && buffer.getInt(CRC_OFFSET, LITTLE_ENDIAN) == Crc32c.compute(buffer, 0, CRC_OFFSET);
+            return isWhole ? buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN) : UNKNOWN;
+        }
+    }
+
+    /** Atomically and durably stores the offset: log time minus wall-clock time, in milliseconds. */
+    public void write(final long offsetMs) {
+        final Path temporary = dir.resolve(TEMPORARY_NAME);
+        if (storageIo.exists(temporary)) {
+            storageIo.delete(temporary);
+        }
+        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
+        buffer.putLong(0, MAGIC, LITTLE_ENDIAN);
+        buffer.putLong(OFFSET_OFFSET, offsetMs, LITTLE_ENDIAN);
+        buffer.putInt(CRC_OFFSET, Crc32c.compute(buffer, 0, CRC_OFFSET), LITTLE_ENDIAN);
+        try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
+            file.write(0, buffer, 0, LENGTH);
+            file.force();
+        }
+        storageIo.rename(temporary, dir.resolve(FILE_NAME));
+        storageIo.forceDirectory(dir);
+    }
+}

@@ -1,0 +1,94 @@
+package io.cairn.engine.storage;
+
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.Crc32c;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.file.Path;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
+/**
+ * The file {@code install.intent}, which is made durable before a snapshot from another member is published. It records that the snapshot may be
+ * ahead of the log. Without it, recovery must assume that a log which ends before the newest snapshot has lost entries.
+ *
+ * <pre>
+ *  0 magic i64 | 8 index i64 | 16 term i64 | 24 CRC32C of all preceding bytes i32
+ * </pre>
+ *
+ * <p>A snapshot chain is published oldest first, and each snapshot's intent replaces the previous one. If recovery finds an intent, and the newest
+ * snapshot is at or before it but not in the log, that snapshot is either the intended one or an earlier one of its chain. Both are handled alike. An
+ * intent therefore outlives an interrupted transfer, until the next installation or restart removes it. It has no effect as long as the log contains
+ * the newest snapshot's last entry.
+ *
+ * <p>A crash after each step of an installation is recovered as follows:
+ * <ol>
+ * <li>The intent is written, fsynced and renamed, and the directory is fsynced. The snapshot is not published yet, so recovery removes the intent and
+ * continues with the old state and log.</li>
+ * <li>The snapshot is published. Recovery restores it, finds that the log lacks its last entry, resets the log to it, and removes the intent.</li>
+ * <li>The log's own reset intent is durable. The log's recovery completes the reset; the rest is as in step 2, with nothing left to reset.</li>
+ * <li>The log is reset. Recovery is as in step 3.</li>
+ * <li>The intent is removed. The next start is an ordinary one.</li>
+ * </ol>
+ * If the snapshot turns out to be damaged in step 2, it is set aside and the node continues with its previous state, because the log is not touched
+ * until the snapshot has been restored.
+ *
+ * @param index the last entry that the snapshot includes.
+ * @param term the term of that entry.
+ */
+record InstallIntent(long index, long term) {
+    private static final String FILE_NAME = "install.intent";
+    private static final String TMP_NAME = "install.intent.tmp";
+    private static final long MAGIC = 0x544E_4549_5243_4E43L;
+    private static final int INDEX_OFFSET = 8;
+    private static final int TERM_OFFSET = 16;
+    private static final int CRC_OFFSET = 24;
+    private static final int LENGTH = 28;
+
+    static void write(final StorageIo io, final Path dir, final InstallIntent intent) {
+        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
+        buffer.putLong(0, MAGIC, LITTLE_ENDIAN);
+        buffer.putLong(INDEX_OFFSET, intent.index, LITTLE_ENDIAN);
+        buffer.putLong(TERM_OFFSET, intent.term, LITTLE_ENDIAN);
+        buffer.putInt(CRC_OFFSET, Crc32c.compute(buffer, 0, CRC_OFFSET), LITTLE_ENDIAN);
+        final Path tmp = dir.resolve(TMP_NAME);
+        if (io.exists(tmp)) {
+            io.delete(tmp);
+        }
+        try (StorageFile file = io.open(tmp, OpenMode.CREATE_NEW)) {
+            file.write(0, buffer, 0, LENGTH);
+            file.force();
+        }
+        io.rename(tmp, dir.resolve(FILE_NAME));
+        io.forceDirectory(dir);
+    }
+
+    /**
+     * Returns the stored intent, or null if there is none. A damaged file is ignored; it cannot be a torn write, because the file is complete before
+     * it is renamed.
+     */
+    static InstallIntent read(final StorageIo io, final Path dir) {
+        final Path path = dir.resolve(FILE_NAME);
+        if (!io.exists(path)) {
+            return null;
+        }
+        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
+        try (StorageFile file = io.open(path, OpenMode.READ)) {
+            if (file.size() != LENGTH || file.read(0, buffer, 0, LENGTH) != LENGTH || buffer.getLong(0, LITTLE_ENDIAN) != MAGIC ||
+                buffer.getInt(CRC_OFFSET, LITTLE_ENDIAN) != Crc32c.compute(buffer, 0, CRC_OFFSET)) {
+                return null;
+            }
+        }
+        return new InstallIntent(buffer.getLong(INDEX_OFFSET, LITTLE_ENDIAN), buffer.getLong(TERM_OFFSET, LITTLE_ENDIAN));
+    }
+
+    static void remove(final StorageIo io, final Path dir) {
+        final Path path = dir.resolve(FILE_NAME);
+        if (io.exists(path)) {
+            io.delete(path);
+            io.forceDirectory(dir);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.config.ConfigKey;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.wal.WriteAheadLog;
+
+import java.util.stream.Stream;
+
+/**
+ * Computes how many entries before a snapshot are kept in the log for slow followers and change streams. The log itself enforces
+ * {@code log.trailing.bytes}.
+ */
+public final class LogRetention {
+    private LogRetention() {
+    }
+
+    /**
+     * Returns the index before which the log may be compacted, at most {@code coveredIndex}. It keeps {@code log.trailing.entries}, limited by
+     * {@code log.trailing.bytes.max}. The byte limit counts back from the newest snapshot, because the log kept for the fallback snapshot serves
+     * followers too. This method parses both keys, so do not call it in every duty cycle.
+     *
+     * @param coveredIndex recovery needs no entry before this index.
+     * @param newestIndex the index of the newest snapshot.
+     */
+    public static long releasableIndex(
+        final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
+        final long byEntries = Math.max(0, coveredIndex - configuration.integer(ConfigKeys.LOG_TRAILING_ENTRIES));
+        final long bytesMax = configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES_MAX);
+        return bytesMax == 0 ? byEntries : Math.max(byEntries, Math.min(coveredIndex, log.firstIndexKeeping(newestIndex, bytesMax)));
+    }
+
+    /**
+     * Returns true if the user, rather than a profile, has set a {@code log.trailing} key. The trailing log is then kept even when the node would
+     * otherwise reclaim its disk space.
+     */
+    public static boolean isExplicit(final EffectiveConfiguration configuration) {
+        return Stream.of(ConfigKeys.LOG_TRAILING_ENTRIES, ConfigKeys.LOG_TRAILING_BYTES_MAX, ConfigKeys.LOG_TRAILING_BYTES)
+            .anyMatch(key -> isSetByUser(configuration, key));
+    }
+
+    /** Returns true if the user has explicitly enabled the fallback snapshot. It is then kept, with its log, even on a full volume. */
+    public static boolean isFallbackRequired(final EffectiveConfiguration configuration) {
+        return configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK) && isSetByUser(configuration, ConfigKeys.SNAPSHOT_FALLBACK);
+    }
+
+    private static boolean isSetByUser(final EffectiveConfiguration configuration, final ConfigKey key) {
+        return configuration.setting(key).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0;
+    }
+
+    /** Returns the bytes that compaction could free: the segments before {@link #releasableIndex}, less {@code log.trailing.bytes}. */
+    static long releasableBytes(
+        final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
+        final long bytes = log.sizeBytesBefore(releasableIndex(configuration, log, coveredIndex, newestIndex));
+        return Math.max(0, bytes - configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES));
+    }
+}

@@ -1,0 +1,64 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ThreadChoice;
+import io.cairn.fsm.KeyValueStateMachine;
+import io.cairn.fsm.StateMachine;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
+
+import java.nio.file.Path;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The validated settings and collaborators of one node.
+ *
+ * @param stateMachineName the name recorded in snapshots.
+ * @param stateMachineSupplier called once at startup, and again for each snapshot installed while the node runs.
+ * @param threadFactory creates the agents' threads.
+ * @param failureHandler called once if the node stops because of an error.
+ * @param backgroundThreads false if the node may start no threads, so that the caller drives the agents.
+ * @param scheduleSeed without background threads, seeds the choice of the next agent to run.
+ * @param slowAgent without background threads, the agent that gets far fewer turns than the others; −1 for none.
+ * @param newClusterId the id with which a new directory is formatted, or 0 to generate one.
+ * @param member true for a member of a cluster, which can recover lost data from its peers.
+ */
+public record NodeSettings(
+    Path dataDirectory,
+    EffectiveConfiguration configuration,
+    String stateMachineName,
+    Supplier<StateMachine> stateMachineSupplier,
+    StorageIo storageIo,
+    EpochClock epochClock,
+    NanoClock nanoClock,
+    ThreadFactory threadFactory,
+    Consumer<Throwable> failureHandler,
+    boolean backgroundThreads,
+    long scheduleSeed,
+    int slowAgent,
+    long newClusterId,
+    boolean member) {
+
+    /** Creates the built-in key-value state machine, which is safe to run on any thread. */
+    public static final Supplier<StateMachine> KEY_VALUE_MACHINE = KeyValueStateMachine::new;
+    /** The name under which the built-in key-value state machine is recorded in data directories and snapshots. */
+    public static final String KEY_VALUE_NAME = "key-value";
+
+    /** Returns true if the state has the format of the built-in key-value state machine. */
+    public boolean isKeyValue() {
+        return KEY_VALUE_NAME.equals(stateMachineName);
+    }
+
+    /** Returns the simulator's hooks, if any. The simulator's clock implements them, so that the public context needs no setting for them. */
+    public SimulationHooks hooks() {
+        return nanoClock instanceof SimulationHooks hooks ? hooks : SimulationHooks.NONE;
+    }
+
+    /** Resolves the threading mode of this node from its configuration. */
+    public ThreadChoice threads() {
+        return ThreadChoice.of(configuration, member, stateMachineSupplier == KEY_VALUE_MACHINE);
+    }
+}

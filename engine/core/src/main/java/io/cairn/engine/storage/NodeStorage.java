@@ -1,0 +1,438 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.ReadView;
+import io.cairn.fsm.StateDigest;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.Tables;
+import io.cairn.snapshot.LoadedSnapshot;
+import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.RestoreReport;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.LogCursor;
+import io.cairn.wal.WalContext;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.DirectoryLock;
+import io.cairn.wal.io.GradualRemoval;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
+
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * A node's open storage: the lock on its data directory, the log, the snapshots, and the state restored from the newest intact snapshot. The pipeline
+ * applies the entries after that snapshot.
+ *
+ * <p>If opening fails, an {@link EngineException} states the problem, its location and the remedy in one line. Nothing is then left open or locked,
+ * and no stored data is lost.
+ */
+public final class NodeStorage implements AutoCloseable {
+    /** The default name of the log's directory within the data directory. */
+    public static final String WAL_DIRECTORY = "wal";
+    /** The default name of the snapshot directory within the data directory. */
+    public static final String SNAPSHOT_DIRECTORY = "snapshots";
+    /** The default name of the directory for the state's scratch file, within the data directory. */
+    public static final String STATE_DIRECTORY = "state";
+
+    private final NodeSettings settings;
+    private final EffectiveConfiguration configuration;
+    private final StorageIo storageIo;
+    private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    private final NodeRecovery recovery;
+    private WriteAheadLog log;
+    private SnapshotStore snapshots;
+    private final GradualRemoval snapshotRemoval;
+    private final StateFactory states;
+    /** The state in use. Set before the agents start, and replaced by {@link #adopt} when a snapshot is installed. */
+    private final AtomicReference<NodeState> state = new AtomicReference<>();
+    private LogPlace place;
+    private LogCursor applierCursor;
+    private long appliedIndex;
+    private long singleHistoryId;
+    private int singleFeatureLevel;
+
+    private NodeStorage(final NodeSettings settings, final List<String> earlierDamage) {
+        this.settings = settings;
+        this.configuration = settings.configuration();
+        this.storageIo = settings.storageIo();
+        this.states = new StateFactory(settings);
+        snapshotRemoval = new GradualRemoval(storageIo, snapshotDirectory(settings));
+        open.push(snapshotRemoval);
+        recovery = new NodeRecovery(settings, states, snapshotRemoval, state, open::push, earlierDamage);
+    }
+
+    /** Opens and recovers a data directory, or formats it if it is empty. */
+    public static NodeStorage open(final NodeSettings settings) {
+        final List<String> damage = new ArrayList<>();
+        final List<String> notes = new ArrayList<>();
+        for (boolean isFirst = true; ; isFirst = false) {
+            final NodeStorage storage = new NodeStorage(settings, damage);
+            try {
+                final List<String> takenBack = storage.openFiles(isFirst);
+                if (takenBack.isEmpty()) {
+                    storage.openState();
+                    notes.forEach(storage::warn);
+                    return storage;
+                }
+                takenBack.forEach(name -> notes.add("the snapshot " + name + " had been set aside as damaged; it is intact and was taken back"));
+            } catch (final Throwable ex) {
+                try (storage) {
+                    // Each retry sets another snapshot aside, so the loop terminates.
+                    if (!(ex instanceof RuntimeException) || !storage.recovery.setAsideDamagedPage(damage)) {
+                        throw ex;
+                    }
+                }
+            }
+            storage.close();
+        }
+    }
+
+    /**
+     * Locks and checks the data directory, and opens the log and the snapshot store. Returns the names of reinstated snapshots; if there are any, the
+     * files must be opened again.
+     */
+    private List<String> openFiles(final boolean mayTakeBack) {
+        final Path dir = settings.dataDirectory();
+        storageIo.createDirectories(dir);
+        storageIo.overwriteInPlace(dir);
+        final DirectoryLock lock = storageIo.lock(dir);
+        open.push(lock);
+        RestoreMarker.check(storageIo, dir);
+        new DivergedMarker(storageIo, dir).check();
+        MachineIdentity.check(storageIo, dir, settings.stateMachineName());
+        founding().refuseNewer();
+        singleHistoryId = settings.member() ? 0 : History.read(storageIo, dir);
+        place = new LogPlace(storageIo, dir, walDirectory());
+        place.check(snapshotDirectory(), settings.member());
+        return recovery.open(mayTakeBack);
+    }
+
+    private void openState() {
+        final Path dir = settings.dataDirectory();
+        recovery.restore();
+        log = recovery.log();
+        snapshots = recovery.snapshots();
+        appliedIndex = state().index();
+        openMachine();
+        positionCursor();
+        MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
+        singleFeatureLevel = place.note(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
+        if (singleHistoryId == 0) {
+            singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());
+        }
+    }
+
+    /** Returns the {@link History} id of a single node. A member uses its cluster id instead. */
+    public long singleHistoryId() {
+        return singleHistoryId;
+    }
+
+    /** Returns the {@link FeatureLevel} that a single node may use. Releases below that level refuse to open the directory. */
+    public int singleFeatureLevel() {
+        return singleFeatureLevel;
+    }
+
+    /** Builds the log's settings from the node's. The caller may adjust the context, and must conclude it. */
+    public static WalContext walContext(final NodeSettings settings) {
+        final EffectiveConfiguration configuration = settings.configuration();
+        return new WalContext()
+            .dir(walDirectory(settings))
+            .storageIo(settings.storageIo())
+            .newClusterId(settings.newClusterId())
+            .singleMember(!settings.member())
+            .segmentBytes((int)configuration.sizeBytes(ConfigKeys.WAL_SEGMENT_SIZE))
+            .sizingByLoad(true)
+            .recordBytesMax((int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX))
+            .trailingBytes(configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES))
+            .segmentsAhead((int)configuration.integer(ConfigKeys.WAL_SEGMENTS_AHEAD))
+            .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
+            .preparingGently(settings.backgroundThreads())
+            .forceMethod(ForceMethods.of(configuration))
+            .acknowledgesUnforced(configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP)
+            .epochClockMs(settings.epochClock()::time);
+    }
+
+    /** Returns the component that gradually frees the disk space of removed snapshots. The Snapshotter drives it. */
+    public GradualRemoval snapshotRemoval() {
+        return snapshotRemoval;
+    }
+
+    /** Returns the log's directory: {@code wal.dir}, or the default within the data directory. */
+    public static Path walDirectory(final NodeSettings settings) {
+        return settings.configuration().directory(ConfigKeys.WAL_DIR, settings.dataDirectory().resolve(WAL_DIRECTORY));
+    }
+
+    private Path walDirectory() {
+        return walDirectory(settings);
+    }
+
+    /** Returns the snapshot directory: {@code snapshot.dir}, or the default within the data directory. */
+    public static Path snapshotDirectory(final NodeSettings settings) {
+        return settings.configuration().directory(ConfigKeys.SNAPSHOT_DIR, settings.dataDirectory().resolve(SNAPSHOT_DIRECTORY));
+    }
+
+    public Path snapshotDirectory() {
+        return snapshotDirectory(settings);
+    }
+
+    /** Returns an error message, with the remedy, for a node that {@link #needsSnapshot()} but has no peer to get one from. */
+    public String describeGap() {
+        return recovery.describeGap();
+    }
+
+    private void openMachine() {
+        try {
+            states.complete(state());
+        } catch (final StateFactory.RestoreException | DamagedPageException ex) {
+            throw new EngineException(ex.getMessage() + "; if that happens again, move that snapshot aside to start from the one before", ex);
+        }
+    }
+
+    /**
+     * Restores a received snapshot from the store into a new state with its own state machine, alongside the state in use. Called by the Snapshotter.
+     */
+    public NodeState restore(final SnapshotManifest manifest) {
+        final NodeState restored = new NodeState(load(manifest));
+        try {
+            return states.complete(restored);
+        } catch (final RuntimeException ex) {
+            try {
+                // Set a damaged snapshot aside. Otherwise it would be mistaken for the copy that is sent again, and the member would never recover.
+                snapshots.setAsideDamaged(restored.tables().arena());
+            } finally {
+                restored.close();
+            }
+            throw ex;
+        }
+    }
+
+    /**
+     * Restores a replacement for a state that has a damaged page, setting aside any snapshots that prove to be damaged too. Called by the
+     * Snapshotter.
+     *
+     * @param indexMax the highest log index that the replacement may include.
+     * @return the state of the newest restorable snapshot, or an empty state if there is none.
+     */
+    public NodeState restoreAtMost(final long indexMax) {
+        // Each failed attempt sets a snapshot aside. The same snapshot may be tried again if a merged base replaces its damaged one.
+        for (SnapshotManifest next = newestAtMost(indexMax); next != null; next = newestAtMost(indexMax)) {
+            final NodeState restored = tryRestore(next);
+            if (restored != null) {
+                return restored;
+            }
+        }
+        snapshots.onStateBlank();
+        return states.complete(new NodeState(states.newTables()));
+    }
+
+    private SnapshotManifest newestAtMost(final long indexMax) {
+        return snapshots.list().stream().filter(manifest -> manifest.index() <= indexMax).reduce((older, newer) -> newer).orElse(null);
+    }
+
+    private NodeState tryRestore(final SnapshotManifest manifest) {
+        final int countBefore = snapshots.list().size();
+        NodeState restored = null;
+        try {
+            restored = new NodeState(load(manifest));
+            return states.complete(restored);
+        } catch (final RuntimeException ex) {
+            if (restored != null) {
+                snapshots.setAsideDamaged(restored.tables().arena());
+                restored.close();
+            }
+            if (snapshots.list().size() == countBefore) {
+                throw ex;
+            }
+            return null;
+        }
+    }
+
+    /**
+     * Restores the tables of a local snapshot alongside the state in use, so that an incremental snapshot can be applied to them. The caller must
+     * close their arena. Called by the Snapshotter.
+     */
+    public Tables restorePages(final SnapshotManifest manifest) {
+        return load(manifest).tables();
+    }
+
+    private LoadedSnapshot load(final SnapshotManifest manifest) {
+        return states.withFormat(snapshots.restore(manifest, (pageSize, pageCount) -> states.newArena(pageSize)));
+    }
+
+    /**
+     * Creates a state with its own state machine from tables that an incremental snapshot was applied to. Called by the Snapshotter.
+     *
+     * @param tables must be frozen and already published as the snapshot {@code manifest}.
+     */
+    public NodeState completeState(final Tables tables, final SnapshotManifest manifest) {
+        return states.complete(new NodeState(tables, manifest));
+    }
+
+    /**
+     * Replaces the state in use. Called by the Applier between two entries.
+     *
+     * @param next the new state, which is closed together with this storage.
+     * @return the previous state. The caller closes it once only read views still use it; those stay valid.
+     */
+    public NodeState adopt(final NodeState next) {
+        return state.getAndSet(next);
+    }
+
+    /**
+     * Durably writes the {@link InstallIntent} for a received snapshot with the given last entry, which may be ahead of the log. The Snapshotter
+     * calls this before it publishes the snapshot.
+     */
+    public void intendInstallation(final long index, final long term) {
+        InstallIntent.write(storageIo, settings.dataDirectory(), new InstallIntent(index, term));
+    }
+
+    /**
+     * Removes the {@link InstallIntent} once the log continues the received snapshot, or the snapshot proved unnecessary. Called by the Snapshotter.
+     */
+    public void installationDone() {
+        InstallIntent.remove(storageIo, settings.dataDirectory());
+    }
+
+    /**
+     * Computes the digest of a read view of this node's state.
+     *
+     * @param includeSystem true to include sessions. If false, a custom state machine's tables are hashed byte by byte, as in a replay.
+     */
+    public long digest(final ReadView view, final boolean includeSystem) {
+        return includeSystem || settings.isKeyValue() ? StateDigest.of(view, includeSystem) : StateDigest.ofBytes(view);
+    }
+
+    public String machineName() {
+        return settings.stateMachineName();
+    }
+
+    public StorageIo storageIo() {
+        return storageIo;
+    }
+
+    /** Returns the number of pages that the state may use, given {@code state.memory.max} and the heap size. The arena itself is larger. */
+    public int admittedPages() {
+        return StateFactory.admittedPages(configuration, state().tables().arena().pageSize(), Runtime.getRuntime().maxMemory());
+    }
+
+    /** Returns the state in use. May be called from any thread. */
+    public NodeState state() {
+        return state.get();
+    }
+
+    /** Returns the page cache of the state in use. May be called from any thread. */
+    public PageCache cache() {
+        return state().cache();
+    }
+
+    /** Returns true if entries are missing between the newest intact snapshot and the log. Nothing can be applied until a peer sends a snapshot. */
+    public boolean needsSnapshot() {
+        return recovery.needsSnapshot();
+    }
+
+    private void positionCursor() {
+        applierCursor = log.newCursor();
+        open.push(applierCursor);
+        if (!needsSnapshot() && !applierCursor.seek(appliedIndex + 1)) {
+            throw new EngineException("entry " + (appliedIndex + 1) + " cannot be found in the log; run 'cairn wal verify'");
+        }
+    }
+
+    /**
+     * Returns the timestamp of the last log entry, or that of the snapshot if no entry follows it.
+     *
+     * @return milliseconds since the epoch, or 0 for an empty node.
+     */
+    public long lastTimestampMs() {
+        if (log.lastIndex() > appliedIndex) {
+            try (LogCursor last = log.newCursor()) {
+                if (last.seek(log.lastIndex()) && last.next()) {
+                    return last.timestampMs();
+                }
+            }
+        }
+        return state().timestampMs();
+    }
+
+    /** Returns the timestamp of the first log entry in milliseconds since the epoch, or 0 if it does not exist or cannot be read. */
+    public long firstTimestampMs() {
+        try (LogCursor first = log.newCursor()) {
+            return log.lastIndex() >= log.firstIndex() && first.seek(log.firstIndex()) && first.next() ? first.timestampMs() : 0;
+        }
+    }
+
+    public WriteAheadLog log() {
+        return log;
+    }
+
+    /** Returns the file that stores the cluster's first configuration. */
+    public BootstrapFile founding() {
+        return new BootstrapFile(storageIo, settings.dataDirectory());
+    }
+
+    public SnapshotStore snapshots() {
+        return snapshots;
+    }
+
+    /** Returns the report on which snapshot was restored at startup and what damage was found. */
+    public RestoreReport restoreReport() {
+        return recovery.report();
+    }
+
+    /** Returns the Applier's log cursor, initially positioned before the first entry to apply. */
+    public LogCursor applierCursor() {
+        return applierCursor;
+    }
+
+    /** Returns the last log index included in the state that was restored at startup. */
+    public long appliedIndex() {
+        return appliedIndex;
+    }
+
+    /**
+     * Returns the highest index known to be committed at startup. Entries that are in a snapshot or were compacted from the log must be committed.
+     */
+    public long committedFloor() {
+        return Math.max(appliedIndex, log.firstIndex() - 1);
+    }
+
+    /** Returns the marker file that records whether peers must authenticate their messages with a MAC. */
+    public AuthRequiredMarker proofMark() {
+        return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "proof");
+    }
+
+    /** Returns the marker file that records whether this member required TLS at its last start. */
+    public AuthRequiredMarker tlsMark() {
+        return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls");
+    }
+
+    /** Adds a line to the startup {@link #warnings}. */
+    public void warn(final String line) {
+        recovery.warn(line);
+    }
+
+    /** Returns the warnings from opening the storage, such as damaged snapshots that were skipped, one line each. */
+    public List<String> warnings() {
+        return recovery.warnings();
+    }
+
+    /**
+     * Closes all resources in reverse order of opening. The log is fsynced and records its durable index. If several fail, the first error is thrown
+     * after all have been tried.
+     */
+    @Override
+    public void close() {
+        CloseHelper.closeAll(open);
+        open.clear();
+    }
+}

@@ -1,0 +1,40 @@
+package io.cairn.engine.storage;
+
+import io.cairn.snapshot.plan.Reason;
+
+/** Hooks through which the simulator adjusts and observes a node. Nodes outside the simulator use {@link #NONE}. */
+public interface SimulationHooks {
+    /** The hooks used in production, which have no effect. */
+    SimulationHooks NONE = new SimulationHooks() {
+    };
+
+    /**
+     * Scales a threshold down, so that a simulated state of kilobytes reaches code that normally needs megabytes.
+     *
+     * @param threshold a size in bytes, or the time that processing that much data takes.
+     * @return the threshold to use, which is 0 only if the argument is 0.
+     */
+    default long scaled(final long threshold) {
+        return threshold;
+    }
+
+    /**
+     * Returns the limit to use for entries that are appended but not yet applied, given the default {@code count}. Both are powers of two. Each start
+     * allocates memory in proportion to the limit.
+     */
+    default int pendingCommandsMax(final int count) {
+        return count;
+    }
+
+    /**
+     * Returns true while an agent must get no turns, which simulates a hung system call. Agents are numbered as in {@code EngineContext.handDriven}.
+     */
+    default boolean isBlocked(final int agent) {
+        return false;
+    }
+
+    /** Called when a snapshot starts, with the reason that triggered it. */
+    default void onSnapshotBegun(final Reason reason) {
+        // Only the simulator counts snapshot triggers.
+    }
+}

@@ -1,0 +1,171 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.StateStorage;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.Limits;
+import io.cairn.fsm.SessionTable;
+import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.StateMachineContext;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.PageFormat;
+import io.cairn.fsm.page.Tables;
+import io.cairn.snapshot.LoadedSnapshot;
+import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Creates arenas and state machines, at startup and for each snapshot installed while the node runs. Used first by the thread that opens the node,
+ * then by the Snapshotter.
+ */
+public final class StateFactory {
+    /** The space in a log record besides the value: a 1 KiB key, the command's fields and a session header. */
+    private static final int COMMAND_OVERHEAD = Limits.BASE_KEY_BYTES_MAX + 256;
+    /**
+     * An arena may grow to this multiple of the admission limit, and by at least BEYOND_BOUND_MIN bytes. Logged entries must always be applied, or
+     * the node could not restart. {@link io.cairn.fsm.StateAdmission} explains how the log can exceed the limit.
+     */
+    private static final int BEYOND_BOUND = 8;
+    private static final long BEYOND_BOUND_MIN = 1L << 30;
+    /** Caps the admission limit, so that page ids remain for growth beyond it. */
+    private static final long ADMITTED_PAGES_MAX = 15L << 27;
+    /** The page tables use about 48 bytes of heap per page. Budgeting 64 limits them to three quarters of the heap. */
+    private static final int HEAP_BYTES_PER_PAGE = 64;
+    /** The heap that an engine needs regardless of the size of its state. */
+    private static final long HEAP_BASE_BYTES = 32L << 20;
+
+    private final NodeSettings settings;
+    private final EffectiveConfiguration configuration;
+    /** One cache per page size, because a snapshot from a peer may use a different page size than this node. */
+    private final Map<Integer, PageCache> caches = new ConcurrentHashMap<>();
+
+    StateFactory(final NodeSettings settings) {
+        this.settings = settings;
+        configuration = settings.configuration();
+    }
+
+    PageArena newArena(final int pageSize) {
+        final long admitted = admittedPages(configuration, pageSize);
+        final long pagesMax = Math.min(Math.max(BEYOND_BOUND * admitted, admitted + BEYOND_BOUND_MIN / pageSize), Integer.MAX_VALUE - 8L);
+        final int extentPages = (int)Math.max(1, configuration.sizeBytes(ConfigKeys.STATE_EXTENT_SIZE) / pageSize);
+        return caches.computeIfAbsent(pageSize, size -> newCache(size, extentPages)).newArena((int)pagesMax);
+    }
+
+    private PageCache newCache(final int pageSize, final int extentPages) {
+        if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
+            deleteScratchFiles(configuration.directory(ConfigKeys.STATE_DIR, settings.dataDirectory().resolve(NodeStorage.STATE_DIRECTORY)));
+        }
+        return new PageCache(CacheSize.of(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
+    }
+
+    /** Creates an empty state. A cluster member uses page format 1 until its log raises the feature level. */
+    Tables newTables() {
+        final PageArena arena = newArena((int)configuration.sizeBytes(ConfigKeys.STATE_PAGE_SIZE));
+        if (settings.member()) {
+            PageFormat.restrictToVersion1(arena);
+        }
+        return new Tables(arena);
+    }
+
+    /** Restricts a member to page format 1 if its snapshot is at the base feature level, at which older members must be able to read the pages. */
+    LoadedSnapshot withFormat(final LoadedSnapshot loaded) {
+        final SnapshotManifest manifest = loaded.manifest();
+        if (settings.member() && manifest.formatVersion() == 1 &&
+            ConfigurationCodec.decode(manifest.configuration()).featureLevel() == FeatureLevel.BASE) {
+            PageFormat.restrictToVersion1(loaded.tables().arena());
+        }
+        return loaded;
+    }
+
+    private static int admittedPages(final EffectiveConfiguration configuration, final int pageSize) {
+        return (int)Math.min(configuration.sizeBytes(ConfigKeys.STATE_MEMORY_MAX) / pageSize, ADMITTED_PAGES_MAX);
+    }
+
+    /**
+     * Returns the page count at which writes are rejected. The page tables grow on the heap, so the limit also prevents running out of heap, which
+     * would stop the whole process.
+     */
+    static int admittedPages(final EffectiveConfiguration configuration, final int pageSize, final long heapBytes) {
+        final long roomBytes = Math.max(heapBytes / 4, heapBytes - HEAP_BASE_BYTES);
+        return (int)Math.min(admittedPages(configuration, pageSize), roomBytes / HEAP_BYTES_PER_PAGE);
+    }
+
+    /** Older versions kept all pages in a scratch file if {@code state.storage=file}, and left that file on disk if they crashed. */
+    private void deleteScratchFiles(final Path dir) {
+        final StorageIo io = settings.storageIo();
+        if (io.exists(dir)) {
+            io.list(dir).stream().filter(name -> name.matches("pages-\\d+\\.scratch")).forEach(name -> io.delete(dir.resolve(name)));
+        }
+    }
+
+    private StateMachine newMachine() {
+        try {
+            final StateMachine made = settings.stateMachineSupplier().get();
+            if (made == null) {
+                throw new EngineException("the supplier of the state machine '" + settings.stateMachineName() + "' gave none");
+            }
+            return made;
+        } catch (final NoClassDefFoundError ex) {
+            throw new EngineException(
+                "the state machine '" + settings.stateMachineName() + "' needs the class " + String.valueOf(ex.getMessage()).replace('/', '.') +
+                    ", which is not on the class path: add its library to your build (for the rocksdb machine org.rocksdb:rocksdbjni)", ex);
+        }
+    }
+
+    /** Returns the maximum value length in bytes, which is what fits into a log record together with a 1 KiB key. */
+    public static int valueBytesMax(final EffectiveConfiguration configuration) {
+        final long recordBytes = configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX) - COMMAND_OVERHEAD;
+        return (int)Math.max(1, Math.min(Limits.VALUE_BYTES_CAP, recordBytes));
+    }
+
+    /** Attaches a session table and a new state machine to a state whose pages are ready, and returns that state. */
+    NodeState complete(final NodeState state) {
+        final SessionTable sessions = new SessionTable(state.tables());
+        final StateMachine machine = newMachine();
+        boolean isRestored = false;
+        try {
+            MachineVersions.check(machine, sessions.machineVersion(), "the snapshot at entry " + state.index() + " has state machine");
+            machine.open(new StateMachineContext()
+                .tables(state.tables()).valueBytesMax(valueBytesMax(configuration)).machineVersion(sessions.machineVersion()).conclude());
+            restore(state, machine);
+            if (state.tables().arena().memory().isDamaged()) {
+                throw new DamagedPageException("a page was found damaged while the state machine was restored");
+            }
+            isRestored = true;
+        } finally {
+            if (!isRestored) {
+                CloseHelper.quietClose(machine);
+            }
+        }
+        state.complete(sessions, machine, caches.get(state.tables().arena().pageSize()));
+        return state;
+    }
+
+    private static void restore(final NodeState state, final StateMachine machine) {
+        try {
+            machine.restore(state.source());
+        } catch (final RuntimeException ex) {
+            throw new RestoreException(
+                "the state machine could not be restored from the snapshot at entry " + state.index() + ": " + ex.getMessage(), ex);
+        }
+    }
+
+    /** Thrown if the state machine fails to restore itself from a snapshot. */
+    static final class RestoreException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        RestoreException(final String message, final Throwable cause) {
+            super(message, cause);
+        }
+    }
+}
