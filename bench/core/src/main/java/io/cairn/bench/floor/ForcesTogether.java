@@ -9,14 +9,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.BrokenBarrierException;
-import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Baseline for members that share a disk: several threads start an fsync at the same moment, each on its own file. Records the time until a majority
  * of them has finished.
  */
 public final class ForcesTogether implements AutoCloseable {
+    /** Writes and fsyncs one record in the given thread's file. */
+    interface Force {
+        void run(int thread) throws IOException;
+    }
+
     private static final int WARM_UP = 20;
 
     private final List<ForceFloor> floors = new ArrayList<>();
@@ -47,19 +52,29 @@ public final class ForcesTogether implements AutoCloseable {
      * @throws IOException if a write or fsync fails.
      */
     public void measure(final ForceFloor.Method method, final int forces) throws IOException {
-        final int threads = floors.size();
-        final long[][] elapsedNs = new long[threads][WARM_UP + forces];
-        final CyclicBarrier start = new CyclicBarrier(threads);
-        final IOException[] failures = new IOException[threads];
+        record(time(floors.size(), WARM_UP + forces, thread -> floors.get(thread).force(method)));
+    }
+
+    /** Returns each thread's duration of each round. The first failure stops all threads, and is thrown. */
+    static long[][] time(final int threads, final int rounds, final Force force) throws IOException {
+        final long[][] elapsedNs = new long[threads][rounds];
+        // A terminated Phaser also releases threads that arrive later, which a reset CyclicBarrier does not.
+        final Phaser start = new Phaser(threads);
+        final AtomicReference<IOException> failure = new AtomicReference<>();
         final Thread[] running = new Thread[threads];
         for (int i = 0; i < threads; i++) {
             final int thread = i;
             running[i] = new Thread(() -> {
                 try {
-                    force(floors.get(thread), method, start, elapsedNs[thread]);
-                } catch (final IOException ex) {
-                    failures[thread] = ex;
-                    start.reset();
+                    for (int round = 0; round < rounds && start.arriveAndAwaitAdvance() >= 0; round++) {
+                        final long startNs = System.nanoTime();
+                        force.run(thread);
+                        elapsedNs[thread][round] = System.nanoTime() - startNs;
+                    }
+                } catch (final IOException | RuntimeException ex) {
+                    // A failed msync throws UncheckedIOException.
+                    failure.compareAndSet(null, ex instanceof IOException checked ? checked : new IOException(ex.getMessage(), ex));
+                    start.forceTermination();
                 }
             }, "force-floor-" + i);
             running[i].start();
@@ -67,30 +82,10 @@ public final class ForcesTogether implements AutoCloseable {
         for (final Thread thread : running) {
             join(thread);
         }
-        for (final IOException failure : failures) {
-            if (failure != null) {
-                throw failure;
-            }
+        if (failure.get() != null) {
+            throw failure.get();
         }
-        record(elapsedNs);
-    }
-
-    private static void force(
-        final ForceFloor floor, final ForceFloor.Method method, final CyclicBarrier start, final long[] elapsedNs) throws IOException {
-        for (int i = 0; i < elapsedNs.length; i++) {
-            try {
-                start.await();
-            } catch (final BrokenBarrierException ex) {
-                // Another thread failed and broke the barrier; its exception is the one reported.
-                return;
-            } catch (final InterruptedException ex) {
-                Thread.currentThread().interrupt();
-                return;
-            }
-            final long startNs = System.nanoTime();
-            floor.force(method);
-            elapsedNs[i] = System.nanoTime() - startNs;
-        }
+        return elapsedNs;
     }
 
     private static void join(final Thread thread) {
